@@ -8,16 +8,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
-import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -29,18 +28,30 @@ import java.util.zip.CRC32C;
  * <p>For each file, by name: u8 1, its name below the directory with slashes, its length (u64), its
  * bytes, their CRC-32C (u32). Then u8 0. The snapshot as a whole has a checksum beside these.
  *
- * <p>Holds nothing in memory but one buffer. Links, pipes and the like are refused, and empty
- * directories are left out.
+ * <p>Holds nothing in memory but one buffer. The directory may be a symbolic link or a mount point.
+ * Links, pipes and the like inside it are refused, and empty directories are left out. A {@code
+ * lost+found} directory at its top belongs to the file system and is neither included nor deleted.
  */
 public final class FileSnapshot implements SnapshotSource {
     private static final int BUFFER_BYTES = 64 << 10;
 
+    private final Path givenPath;
     private final Path directory;
     private final boolean isOwned;
 
     private FileSnapshot(Path directory, boolean isOwned) {
-        this.directory = directory;
+        this.givenPath = directory;
+        this.directory = pin(directory);
         this.isOwned = isOwned;
+    }
+
+    /** Resolves links now: they may point to a newer state by the time the snapshot is written. */
+    private static Path pin(Path directory) {
+        try {
+            return Directories.resolve(directory);
+        } catch (IOException e) {
+            return directory; // writeTo resolves it again and reports the failure
+        }
     }
 
     /** Of a directory whose files nobody changes before {@link #close}, and which stays. */
@@ -60,16 +71,27 @@ public final class FileSnapshot implements SnapshotSource {
      */
     @Override
     public void writeTo(DataOutputStream out) throws IOException {
-        for (Path file : below(directory)) {
+        Path root = Directories.resolve(directory);
+        if (!Files.isDirectory(root)) {
+            throw new IOException(
+                    givenPath
+                            + " is not a directory, so no snapshot was taken. Pass the directory"
+                            + " that holds the state's files.");
+        }
+        for (Path file : below(root)) {
             if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
                 continue;
             }
             if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
-                throw new IOException(file + " is no ordinary file, so no snapshot can hold it");
+                throw new IOException(
+                        file
+                                + " is no ordinary file, so no snapshot was taken. Replace"
+                                + " symbolic links inside the directory with hard links or"
+                                + " copies, and move special files out of it.");
             }
             long length = Files.size(file);
             out.writeByte(1);
-            out.writeUTF(nameOf(file));
+            out.writeUTF(nameOf(root, file));
             out.writeLong(length);
             try (InputStream in = Files.newInputStream(file)) {
                 int checksum = copy(in, out, length, file);
@@ -82,21 +104,26 @@ public final class FileSnapshot implements SnapshotSource {
         out.writeByte(0);
     }
 
-    private String nameOf(Path file) {
+    private static String nameOf(Path root, Path file) {
         List<String> names = new ArrayList<>();
-        directory.relativize(file).forEach(name -> names.add(name.toString()));
+        root.relativize(file).forEach(name -> names.add(name.toString()));
         return String.join("/", names);
     }
 
     /** Deletes the directory if it was made for this. */
     @Override
     public void close() {
-        if (isOwned && Files.exists(directory)) {
+        if (isOwned && Files.isDirectory(directory)) {
             try {
                 deleteBelow(directory);
-                Files.delete(directory);
+                if (Directories.list(directory).isEmpty()) {
+                    Files.delete(directory);
+                }
+                if (Files.isSymbolicLink(givenPath) && Files.notExists(givenPath)) {
+                    Files.delete(givenPath);
+                }
             } catch (IOException e) {
-                // What is left costs room and nothing else; who makes the next one finds it.
+                // The snapshot is unaffected, and a mount point can never be deleted.
             }
         }
     }
@@ -109,8 +136,12 @@ public final class FileSnapshot implements SnapshotSource {
      *     #writeTo} wrote, or the disk fails; the directory is empty or not there then, as before
      */
     public static void restore(DataInputStream in, Path directory) throws IOException {
-        boolean isNew = makeDurably(directory.toAbsolutePath().normalize());
-        if (!below(directory).isEmpty()) {
+        restoreInto(in, Directories.resolve(directory));
+    }
+
+    private static void restoreInto(DataInputStream in, Path directory) throws IOException {
+        boolean isNew = makeDurably(directory);
+        if (!Directories.isEmpty(directory)) {
             throw new IOException(
                     directory
                             + " isn't empty: a snapshot isn't mixed with other files. Nothing was"
@@ -120,7 +151,7 @@ public final class FileSnapshot implements SnapshotSource {
             while (in.readByte() != 0) {
                 restoreFile(in, directory);
             }
-            sync(directory);
+            Directories.sync(directory);
         } catch (IOException | RuntimeException e) {
             try {
                 deleteBelow(directory);
@@ -147,22 +178,21 @@ public final class FileSnapshot implements SnapshotSource {
         }
         Files.createDirectory(directory);
         if (parent != null) {
-            sync(parent);
+            Directories.sync(parent);
         }
         return true;
     }
 
-    private static void restoreFile(DataInputStream in, Path directory) throws IOException {
+    private static void restoreFile(DataInputStream in, Path root) throws IOException {
         String name = in.readUTF();
-        Path root = directory.toAbsolutePath().normalize();
         Path file;
         try {
             file = root.resolve(name).normalize();
         } catch (InvalidPathException e) {
-            throw new IOException("no file in " + directory + " can have such a name", e);
+            throw new IOException("no file in " + root + " can have such a name", e);
         }
         if (name.isEmpty() || !file.startsWith(root) || file.equals(root)) {
-            throw new IOException("'" + name + "' would not be below " + directory);
+            throw new IOException("'" + name + "' would not be below " + root);
         }
         long length = in.readLong();
         if (length < 0) {
@@ -181,7 +211,7 @@ public final class FileSnapshot implements SnapshotSource {
             throw new IOException(file + " isn't what was written to the snapshot");
         }
         for (Path at = file.getParent(); at != null && !at.equals(root); at = at.getParent()) {
-            sync(at);
+            Directories.sync(at);
         }
     }
 
@@ -205,20 +235,28 @@ public final class FileSnapshot implements SnapshotSource {
 
     /** All that is below it, by name; a directory comes before what is in it. */
     private static List<Path> below(Path directory) throws IOException {
-        try (Stream<Path> all = Files.walk(directory, new FileVisitOption[0])) {
-            return all.filter(path -> !path.equals(directory)).sorted().toList();
+        List<Path> paths = new ArrayList<>();
+        for (Path entry : Directories.list(directory)) {
+            if (!Directories.isLostAndFound(entry)) {
+                collect(entry, paths);
+            }
+        }
+        Collections.sort(paths);
+        return paths;
+    }
+
+    private static void collect(Path path, List<Path> paths) throws IOException {
+        paths.add(path);
+        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
+            for (Path entry : Directories.list(path)) {
+                collect(entry, paths);
+            }
         }
     }
 
     private static void deleteBelow(Path directory) throws IOException {
         for (Path path : below(directory).stream().sorted(Comparator.reverseOrder()).toList()) {
             Files.delete(path);
-        }
-    }
-
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 }

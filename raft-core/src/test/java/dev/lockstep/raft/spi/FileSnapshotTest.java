@@ -149,4 +149,59 @@ class FileSnapshotTest {
         assertThatThrownBy(() -> write(FileSnapshot.of(directory)))
                 .hasMessageContaining("link is no ordinary file");
     }
+
+    private Path link(String name, Path target) throws IOException {
+        return Files.createSymbolicLink(temporary.resolve(name), target);
+    }
+
+    @Test
+    void linkedDirectoriesAreFollowed() throws IOException {
+        Path from = checkpoint();
+        Path to = Files.createDirectories(temporary.resolve("volume/to"));
+        Path link = link("to", to);
+        byte[] bytes = write(FileSnapshot.of(link("from", from)));
+        restore(bytes, link);
+        assertThat(contents(to)).hasSize(4).isEqualTo(contents(from));
+        assertThatThrownBy(() -> restore(bytes, link)).hasMessageContaining("isn't empty");
+        restore(bytes, link.resolve("../data"));
+        assertThat(contents(to.resolveSibling("data"))).isEqualTo(contents(from));
+        assertThat(write(FileSnapshot.of(link.resolve("../data")))).isEqualTo(bytes);
+    }
+
+    @Test
+    void retargetedLinkChangesNeitherWhatIsWrittenNorWhatIsDeleted() throws IOException {
+        Path from = checkpoint();
+        Path link = link("current", from);
+        FileSnapshot snapshot = FileSnapshot.ofOwn(link);
+        Files.delete(link);
+        link("current", Files.createDirectory(temporary.resolve("next")));
+        assertThat(write(snapshot)).isEqualTo(write(FileSnapshot.of(from)));
+        snapshot.close();
+        assertThat(from).doesNotExist();
+        assertThat(link).isDirectory();
+    }
+
+    @Test
+    void danglingLinksAndPlainFilesAreRefused() throws IOException {
+        Path link = link("link", temporary.resolve("unmounted"));
+        assertThatThrownBy(() -> write(FileSnapshot.of(link))).hasMessageContaining("unmounted");
+        assertThatThrownBy(() -> restore(file("a", 0), link)).hasMessageContaining("unmounted");
+        assertThatThrownBy(() -> write(FileSnapshot.of(checkpoint().resolve("CURRENT"))))
+                .hasMessageContaining("not a directory");
+    }
+
+    @Test
+    void lostAndFoundIsNeitherIncludedNorDeleted() throws IOException {
+        Path volume = temporary.resolve("volume");
+        Path recovered =
+                Files.createFile(
+                        Files.createDirectories(volume.resolve("lost+found")).resolve("#1"));
+        assertThatThrownBy(() -> restore(file("a", -1), volume)).hasMessageContaining("-1 bytes");
+        restore(file("a", 0), volume);
+        FileSnapshot snapshot = FileSnapshot.ofOwn(volume);
+        assertThat(write(snapshot)).isEqualTo(file("a", 0));
+        snapshot.close();
+        assertThat(volume.resolve("a")).doesNotExist();
+        assertThat(recovered).exists();
+    }
 }

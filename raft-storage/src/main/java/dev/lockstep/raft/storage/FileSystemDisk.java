@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.spi.Directories;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -15,9 +16,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A directory of the file system. */
 final class FileSystemDisk implements Disk {
+    private static final Logger LOG = LoggerFactory.getLogger(FileSystemDisk.class);
+
     private final Path directory;
     private final LargeWrites largeWrites = new LargeWrites();
     private final DirectorySync directorySync;
@@ -32,9 +37,44 @@ final class FileSystemDisk implements Disk {
 
     /** Makes the directory, durably, where there is none. */
     static FileSystemDisk in(Path directory) throws IOException {
-        Path absolute = directory.toAbsolutePath().normalize();
+        Path absolute = locate(directory);
         make(absolute, FileSystemDisk::sync);
         return new FileSystemDisk(absolute);
+    }
+
+    /**
+     * Resolves the path. The first release read {@code link/../data} as {@code data}; a host that
+     * has its log there must not start empty somewhere else.
+     */
+    private static Path locate(Path directory) throws IOException {
+        Path resolved = Directories.resolve(directory);
+        Path lexical = directory.toAbsolutePath().normalize();
+        if (!hasIdentity(lexical) || lexical.toRealPath().equals(resolved)) {
+            return resolved;
+        }
+        if (hasIdentity(resolved)) {
+            throw new StorageException(
+                    new Fault(
+                            Fault.Code.WRONG_DIRECTORY,
+                            directory
+                                    + " resolves to "
+                                    + resolved
+                                    + ", but earlier versions read it as "
+                                    + lexical
+                                    + ", and both hold a host's data. Nothing was changed."
+                                    + " Configure the right one without '..'."));
+        }
+        LOG.warn(
+                "{} resolves to {}, but earlier versions kept the data in {}, which stays in use."
+                        + " Configure that path instead.",
+                directory,
+                resolved,
+                lexical);
+        return lexical.toRealPath();
+    }
+
+    private static boolean hasIdentity(Path directory) {
+        return Files.exists(directory.resolve(IdentityFile.NAME));
     }
 
     /** Makes the names in a directory durable. */
@@ -176,7 +216,9 @@ final class FileSystemDisk implements Disk {
 
     @Override
     public void syncDirectory() throws IOException {
-        directorySync.run();
+        if (Directories.canSync()) {
+            directorySync.run();
+        }
     }
 
     @Override
@@ -185,6 +227,9 @@ final class FileSystemDisk implements Disk {
     }
 
     private static void sync(Path path) throws IOException {
+        if (!Directories.canSync()) {
+            return;
+        }
         try (DirectorySync sync = new DirectorySync(path, () -> openDirectory(path))) {
             sync.run();
         }

@@ -32,7 +32,7 @@ final class AllowFounding {
         }
         terminal.ask(yes);
         StorageInspection.allowFounding(
-                FileStorage.in(path).withSegmentBytes(NewDirectory.SEGMENT_BYTES),
+                FileStorage.in(path.toRealPath()).withSegmentBytes(NewDirectory.SEGMENT_BYTES),
                 identity.cluster(),
                 identity.node());
         Audit.now("allowed to found groups in " + path).appendTo(path);

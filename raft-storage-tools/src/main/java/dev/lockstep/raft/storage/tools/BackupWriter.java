@@ -1,16 +1,16 @@
 package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.spi.Directories;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -19,10 +19,11 @@ final class BackupWriter {
     private BackupWriter() {}
 
     static void write(Path file, Backup head, Content content) throws IOException {
-        if (Files.exists(file)) {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw new Refused(file + " exists. Nothing was written. Name a file that doesn't.");
         }
         Path aside = file.resolveSibling(file.getFileName() + ".unfinished");
+        Files.deleteIfExists(aside); // never write through a leftover link
         try {
             try (FileOutputStream raw = new FileOutputStream(aside.toFile())) {
                 CRC32C crc = new CRC32C();
@@ -44,11 +45,9 @@ final class BackupWriter {
             Files.deleteIfExists(aside);
             throw e;
         }
-        Path parent = file.toAbsolutePath().normalize().getParent();
+        Path parent = file.toAbsolutePath().getParent();
         if (parent != null) {
-            try (FileChannel directory = FileChannel.open(parent, StandardOpenOption.READ)) {
-                directory.force(true);
-            }
+            Directories.sync(parent);
         }
     }
 

@@ -3,16 +3,19 @@ package dev.lockstep.raft.storage.tools;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.Closeable;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -23,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * The directory that a command makes. It is filled under another name, and gets its own when all of
  * it is durable and the directory that it takes the place of can't be started any more: so a crash
  * leaves one of them to be used, or none yet, and never both.
+ *
+ * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled
+ * through a subdirectory whose files are then moved up, the identity last.
  */
 final class NewDirectory implements Closeable {
     private static final String UNFINISHED = ".unfinished";
@@ -40,15 +46,11 @@ final class NewDirectory implements Closeable {
         this.store = store;
     }
 
-    /** Refuses a path at which something is. */
+    /** Refuses a path that is neither absent nor an empty directory. */
     static void check(Path path) throws IOException {
-        if (Files.exists(path)) {
-            throw new Refused(
-                    path
-                            + " exists. Nothing was changed. Name a directory that doesn't exist yet.");
-        }
-        Path unfinished = unfinished(path);
-        if (Files.exists(unfinished)) {
+        Path target = resolve(path);
+        Path unfinished = unfinished(target);
+        if (Files.exists(unfinished, LinkOption.NOFOLLOW_LINKS)) {
             throw new Refused(
                     unfinished
                             + " is left of a command that was interrupted. If the directory that it was made from has"
@@ -56,7 +58,13 @@ final class NewDirectory implements Closeable {
                             + RETIRED
                             + "', rename that back; then delete what is left, and try again. Nothing was changed.");
         }
-        Path parent = path.toAbsolutePath().normalize().getParent();
+        if (Files.exists(target) && !(Files.isDirectory(target) && Directories.isEmpty(target))) {
+            throw new Refused(
+                    path
+                            + " exists and is not an empty directory. Nothing was changed. Name a"
+                            + " new or empty directory.");
+        }
+        Path parent = target.getParent();
         if (parent == null || !Files.isDirectory(parent)) {
             throw new Refused(parent + " is no directory, so " + path + " can't be made there");
         }
@@ -109,21 +117,58 @@ final class NewDirectory implements Closeable {
     /** Returns once all files of a directory that was filled are durable there, and its name is. */
     static void settle(Path unfinished, Audit audit) throws IOException {
         audit.appendTo(unfinished);
-        sync(unfinished);
+        Directories.sync(unfinished);
         syncParentOf(unfinished);
     }
 
     /** Gives it its own name. What it takes the place of can't be started any more. */
     static void publish(Path unfinished, Path path) throws IOException {
-        Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE);
-        syncParentOf(path);
+        Path target = resolve(path);
+        if (target.equals(unfinished.getParent())) {
+            Closeable lock = DirectoryLock.exclusive(target);
+            try (lock) {
+                moveUp(unfinished, target);
+            }
+        } else {
+            Files.move(unfinished, target, StandardCopyOption.ATOMIC_MOVE);
+            syncParentOf(target);
+        }
+    }
+
+    private static void moveUp(Path unfinished, Path target) throws IOException {
+        if (Files.exists(target.resolve(IDENTITY))) {
+            throw new Refused(
+                    "a host was started in "
+                            + target
+                            + " while this command ran. Its files were not changed. The complete"
+                            + " result is in "
+                            + unfinished
+                            + ": move it to a directory of its own.");
+        }
+        // Segments ("wal-") go first: a host refuses segments without an identity, so it cannot
+        // start from what a crash leaves here.
+        List<Path> files = new ArrayList<>(Directories.list(unfinished));
+        files.sort(
+                Comparator.comparing(NewDirectory::isIdentity)
+                        .thenComparing(Comparator.reverseOrder()));
+        for (Path file : files) {
+            if (StorageInspection.isLock(file)) {
+                Files.delete(file);
+            } else {
+                Files.move(
+                        file, target.resolve(file.getFileName()), StandardCopyOption.ATOMIC_MOVE);
+                Directories.sync(target);
+            }
+        }
+        Files.delete(unfinished);
+        Directories.sync(target);
     }
 
     /** Keeps hosts from starting from a directory; its files stay. */
     static void retire(Path left, Audit audit) throws IOException {
         audit.appendTo(left);
         Files.move(left.resolve(IDENTITY), left.resolve(RETIRED), StandardCopyOption.ATOMIC_MOVE);
-        sync(left);
+        Directories.sync(left);
     }
 
     /** Whether a file says who the host of its directory is. */
@@ -136,20 +181,25 @@ final class NewDirectory implements Closeable {
         store.close();
     }
 
-    static Path unfinished(Path path) {
-        return path.resolveSibling(path.getFileName() + UNFINISHED);
+    static Path unfinished(Path path) throws IOException {
+        Path target = resolve(path);
+        return Files.isDirectory(target)
+                ? target.resolve("lockstep" + UNFINISHED)
+                : target.resolveSibling(target.getFileName() + UNFINISHED);
     }
 
-    private static void syncParentOf(Path path) throws IOException {
-        Path parent = path.toAbsolutePath().normalize().getParent();
-        if (parent != null) {
-            sync(parent);
+    private static Path resolve(Path path) throws Refused {
+        try {
+            return Directories.resolve(path);
+        } catch (IOException e) {
+            throw new Refused("cannot use " + path + ": " + e.getMessage());
         }
     }
 
-    private static void sync(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
+    private static void syncParentOf(Path path) throws IOException {
+        Path parent = path.getParent();
+        if (parent != null) {
+            Directories.sync(parent);
         }
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.tools;
 
+import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.Closeable;
@@ -79,6 +80,11 @@ final class Rescue {
                         + " were acknowledged may be lost: they say so when the host starts from the copy, and begin anew or ask"
                         + " the other members. No host must start from %s again. While its disk may still be mended, do that instead.",
                 from.path(), into, from.path());
+        for (Path entry : Directories.list(from.path())) {
+            if (Files.isDirectory(entry)) {
+                terminal.say("%s is a directory and is not copied.", entry);
+            }
+        }
         terminal.ask(yes);
         Path unfinished = Files.createDirectory(NewDirectory.unfinished(into));
         for (Path file : files(from.path())) {

@@ -144,7 +144,7 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "the directory to make")
+                            description = "a new or empty directory")
                     Path into,
             @Option(names = "--group", paramLabel = "GROUP", description = "the group to cut")
                     @Nullable GroupId group,
@@ -186,7 +186,7 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "the directory to make")
+                            description = "a new or empty directory")
                     Path into,
             @Option(
                             names = "--cluster",
@@ -235,7 +235,7 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "the directory to make")
+                            description = "a new or empty directory")
                     Path into,
             @Option(
                             names = "--cluster",
@@ -276,7 +276,7 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "the directory to make")
+                            description = "a new or empty directory")
                     Path into,
             @Option(names = "--yes", description = "don't ask") boolean yes)
             throws IOException {

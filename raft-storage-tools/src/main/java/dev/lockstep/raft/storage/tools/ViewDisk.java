@@ -38,7 +38,12 @@ final class ViewDisk implements Disk {
             throws IOException {
         ViewDisk view = new ViewDisk(directory);
         try (Stream<Path> all = Files.list(directory)) {
-            for (Path file : all.filter(Files::isRegularFile).toList()) {
+            for (Path file : all.toList()) {
+                // A dangling link stays visible, so that opening it fails as it does for a host.
+                boolean dangling = Files.isSymbolicLink(file) && !Files.exists(file);
+                if (!dangling && !Files.isRegularFile(file)) {
+                    continue;
+                }
                 String name = String.valueOf(file.getFileName());
                 long shownUntil = Long.MAX_VALUE;
                 if (segment != null && name.startsWith("wal-") && name.compareTo(segment) >= 0) {
@@ -47,7 +52,8 @@ final class ViewDisk implements Disk {
                     }
                     shownUntil = offset;
                 }
-                view.files.put(name, new ViewFile(file, Files.size(file), shownUntil));
+                view.files.put(
+                        name, new ViewFile(file, dangling ? 0 : Files.size(file), shownUntil));
             }
         }
         return view;

@@ -119,4 +119,28 @@ class RescueTest {
         assertThat(old.resolve("identity")).exists();
         assertThat(root).isDirectoryNotContaining("glob:**/copy*");
     }
+
+    @Test
+    void copiesIntoAnEmptyVolumeNamedThroughALink() throws IOException {
+        Path lostAndFound = Files.createDirectories(root.resolve("volume/lost+found"));
+        copy = Files.createSymbolicLink(root.resolve("link"), lostAndFound).resolve("..");
+        rescue(RescueTest::whole);
+        assertThat(root.resolve("volume/identity"))
+                .hasSameBinaryContentAs(old.resolve(NewDirectory.RETIRED));
+        start(copy);
+    }
+
+    @Test
+    void hostStartedInTheTargetMeanwhileIsNotOverwritten() throws IOException {
+        Files.createDirectory(copy);
+        assertThatThrownBy(
+                        () ->
+                                rescue(
+                                        file -> {
+                                            start(copy);
+                                            return whole(file);
+                                        }))
+                .hasMessageContaining("while this command ran");
+        start(copy);
+    }
 }

@@ -236,12 +236,30 @@ class RestoreTest {
                         "--yes");
         assertThat(oldName.exit()).isEqualTo(StorageCommand.REFUSED);
         assertThat(oldName.err()).contains("new name");
-        Files.createDirectory(at("new"));
+        Files.createDirectories(at("new/other"));
         Result there = restore();
         assertThat(there.exit()).isEqualTo(StorageCommand.REFUSED);
         assertThat(there.err()).contains("exists");
-        assertThat(at("new")).isEmptyDirectory();
+        assertThat(at("new").toFile().list()).containsExactly("other");
         Result again = Tool.run("export", at("n1"), "--group", "sum", "--to", at("backup"));
         assertThat(again.exit()).as("never writes over a backup").isEqualTo(3);
+    }
+
+    @Test
+    void restoresThroughALinkIntoAnEmptyVolume() throws Exception {
+        long sum = backupOfALogOnly();
+        Files.createSymbolicLink(at("new"), at("volume"));
+        assertThat(restore().err()).contains("Mount or create");
+        Files.createDirectories(at("volume/lost+found"));
+        Result restored = restore("--index-floor", 10);
+        assertThat(restored.exit()).as(restored.toString()).isZero();
+        assertThat(at("volume").toFile().list())
+                .contains("lost+found", "identity")
+                .doesNotContain("lockstep.unfinished");
+        assertThat(Tool.run("verify", at("new")).exit()).isZero();
+        try (Cluster anew = new Cluster("new", "sum")) {
+            anew.start("n1", at("new"));
+            assertThat(anew.sum("n1")).isEqualTo(sum);
+        }
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.demo;
 
+import dev.lockstep.raft.spi.Directories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -47,7 +48,7 @@ public final class Demo implements Callable<Integer> {
         Path directory =
                 given == null
                         ? Files.createTempDirectory("lockstep-demo-")
-                        : Files.createDirectories(given);
+                        : Files.createDirectories(Directories.resolve(given));
         DemoCluster cluster = new DemoCluster(directory, Demo::tell);
         Thread cleanUp =
                 new Thread(
