@@ -63,6 +63,7 @@
         <assertj.version>3.27.7</assertj.version>
         <awaitility.version>4.3.0</awaitility.version>
         <bouncycastle.version>1.87</bouncycastle.version>
+        <japicmp.version>0.26.1</japicmp.version>
         <jazzer.version>0.30.0</jazzer.version>
         <jedis.version>7.1.0</jedis.version>
         <junit.version>6.1.3</junit.version>
@@ -300,8 +301,9 @@
                               processing: says that no processor claimed @Test and its like; none should.
                               classfile: complains about annotations inside other people's jars.
                               path: complains about the class path that Maven makes, such as a folder not there yet.
+                              exports: asks for JSpecify to be required transitively, which would force it on users.
                             -->
-                            <arg>-Xlint:all,-processing,-classfile,-path</arg>
+                            <arg>-Xlint:all,-processing,-classfile,-path,-exports</arg>
                             <arg>-Werror</arg>
                         </compilerArgs>
                     </configuration>
@@ -622,6 +624,9 @@
                     <value>true</value>
                 </property>
             </activation>
+            <modules>
+                <module>compatibility</module>
+            </modules>
             <properties>
                 <lockstep.ci>true</lockstep.ci>
             </properties>

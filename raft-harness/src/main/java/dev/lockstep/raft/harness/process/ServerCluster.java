@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -60,10 +61,18 @@ public final class ServerCluster implements AutoCloseable {
     /** As {@link #start(Path, int)}, to a plan. */
     public static ServerCluster start(Path directory, int size, Plan plan)
             throws IOException, InterruptedException {
+        return start(directory, size, plan, node -> {});
+    }
+
+    /** As {@link #start(Path, int, Plan)}, and configures each node before its first start. */
+    public static ServerCluster start(
+            Path directory, int size, Plan plan, Consumer<ServerNode> setUp)
+            throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
             // Data and logs of an attempt that failed stay, to be looked at.
             ServerCluster cluster = prepare(directory, "try" + attempt, size, plan);
             try {
+                cluster.nodes.forEach(setUp);
                 cluster.startAll();
                 cluster.awaitLeader();
                 return cluster;
@@ -171,10 +180,15 @@ public final class ServerCluster implements AutoCloseable {
 
     /** Makes that node the leader. */
     public void transferTo(ServerNode node) throws InterruptedException {
+        transferTo(node, nodes);
+    }
+
+    /** Makes that node the leader while only the given nodes are running. */
+    public void transferTo(ServerNode node, List<ServerNode> running) throws InterruptedException {
         Patience.until(
                 () -> node + " doesn't get to lead: " + statusOf(nodes),
                 () -> {
-                    ServerNode leader = awaitLeader();
+                    ServerNode leader = awaitLeader(running);
                     if (leader != node) {
                         ask(leader, "RAFT.TRANSFER", node.name());
                     }

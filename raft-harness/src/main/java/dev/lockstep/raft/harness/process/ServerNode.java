@@ -22,6 +22,8 @@ public final class ServerNode implements AutoCloseable {
     private final ReservedPort redisPort;
     private final List<String> options;
     private volatile @Nullable ServerProcess process;
+    private volatile String classPath = System.getProperty("java.class.path");
+    private volatile String clusterName = "harness";
 
     /**
      * @param directory gets its log
@@ -48,6 +50,16 @@ public final class ServerNode implements AutoCloseable {
 
     public LogFile log() {
         return log;
+    }
+
+    /** Sets the class path for later starts, which selects the version that the node runs. */
+    public void setClassPath(String classPath) {
+        this.classPath = classPath;
+    }
+
+    /** Sets the cluster name for later starts. A restored backup belongs to a new cluster. */
+    public void setClusterName(String clusterName) {
+        this.clusterName = clusterName;
     }
 
     /** Where Redis clients connect. */
@@ -132,9 +144,9 @@ public final class ServerNode implements AutoCloseable {
                         "-XX:TieredStopAtLevel=1", // processes live for seconds here
                         "-ea",
                         "-cp",
-                        System.getProperty("java.class.path"),
+                        classPath,
                         Server.class.getName(),
-                        "--cluster=harness",
+                        "--cluster=" + clusterName,
                         "--node=" + name,
                         "--peers=" + peers,
                         "--data=" + data,

@@ -1,0 +1,84 @@
+package dev.lockstep.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
+import japicmp.filter.JavadocLikePackageFilter;
+import japicmp.model.JApiClass;
+import japicmp.output.stdout.StdoutOutputGenerator;
+import java.lang.module.ModuleDescriptor;
+import java.lang.module.ModuleFinder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Compares every package that the released version exports with this version, using japicmp. */
+class ExportedApiIT {
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "raft-core",
+                "raft-storage",
+                "raft-storage-tools",
+                "raft-transport-netty",
+                "raft-metrics-micrometer",
+                "raft-testkit"
+            })
+    void exportedApiIsSourceAndBinaryCompatible(String artifact) throws Exception {
+        Version released = Version.released();
+        Version current = Version.current();
+        ModuleDescriptor before = module(released.jar(artifact));
+        ModuleDescriptor after = module(current.jar(artifact));
+        assertThat(after.name()).isEqualTo(before.name());
+        assertThat(exports(after)).containsAll(exports(before));
+
+        List<JApiClass> classes = compare(artifact, exports(before), released, current);
+
+        assertThat(classes).isNotEmpty();
+        assertThat(classes)
+                .withFailMessage(() -> report(classes))
+                .allMatch(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+    }
+
+    private static List<JApiClass> compare(
+            String artifact, List<String> packages, Version released, Version current) {
+        JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+        options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+        List<String> oldClassPath = new ArrayList<>();
+        released.jars().forEach(jar -> oldClassPath.add(jar.toString()));
+        oldClassPath.add(current.jar("junit-jupiter-api").toString()); // optional in the testkit
+        options.setOldClassPath(oldClassPath);
+        options.setNewClassPath(current.jars().stream().map(Path::toString).toList());
+        for (String name : packages) {
+            options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true));
+        }
+        return new JarArchiveComparator(options)
+                .compare(
+                        new JApiCmpArchive(released.jar(artifact).toFile(), "released"),
+                        new JApiCmpArchive(current.jar(artifact).toFile(), "current"));
+    }
+
+    private static String report(List<JApiClass> classes) {
+        Options options = Options.newDefault();
+        options.setOutputOnlyModifications(true);
+        List<JApiClass> broken = new ArrayList<>(classes);
+        broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+        return new StdoutOutputGenerator(options, broken).generate();
+    }
+
+    private static ModuleDescriptor module(Path jar) {
+        return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
+    }
+
+    private static List<String> exports(ModuleDescriptor module) {
+        return module.exports().stream()
+                .filter(export -> !export.isQualified())
+                .map(ModuleDescriptor.Exports::source)
+                .toList();
+    }
+}

@@ -1,0 +1,130 @@
+package dev.lockstep.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.harness.check.ClusterCheck;
+import dev.lockstep.raft.harness.client.NodeClient;
+import dev.lockstep.raft.harness.client.Outcome;
+import dev.lockstep.raft.harness.client.StateDigest;
+import dev.lockstep.raft.harness.process.ServerCluster;
+import dev.lockstep.raft.harness.process.ServerNode;
+import dev.lockstep.raft.harness.workload.Load;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Starts three KV servers of the released version under load and moves them to this version. */
+class UpgradeIT {
+    private static final int WRITES = 30;
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path directory;
+
+    private final Version current = Version.current();
+    private Version released;
+    private ServerCluster cluster;
+    private List<ServerNode> nodes;
+    private Load load;
+
+    @BeforeEach
+    void startReleasedCluster() throws Exception {
+        released = Version.released();
+        // With no log kept before a snapshot, a node that was down must install the snapshot.
+        var plan = new ServerCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
+        cluster =
+                ServerCluster.start(
+                        directory, 3, plan, node -> node.setClassPath(released.classPath()));
+        nodes = cluster.nodes();
+        load = Load.start(nodes, 1);
+        load.awaitProgress(nodes, WRITES);
+        snapshot(nodes);
+        load.awaitProgress(nodes, WRITES);
+    }
+
+    @AfterEach
+    void stopCluster() throws Exception {
+        if (load != null) {
+            load.close();
+        }
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
+
+    @Test
+    void dataDirectoriesOpenAfterACrash() throws Exception {
+        cluster.killAll();
+        load.stop();
+        current.storageTool("verify", nodes.get(0).data());
+
+        nodes.forEach(node -> node.setClassPath(current.classPath()));
+        // One node is the released application, not recompiled, on this version's libraries.
+        nodes.get(2).setClassPath(current.with("example-kv", released).classPath());
+        cluster.startAll();
+
+        assertThat(ClusterCheck.endOf(load, nodes).keys()).isGreaterThan(6 * WRITES);
+    }
+
+    @Test
+    void backupRestores() throws Exception {
+        StateDigest before = ClusterCheck.endOf(load, nodes);
+        cluster.killAll();
+        ServerNode node = nodes.get(0);
+        Path backup = directory.resolve("kv.backup");
+        released.storageTool("export", node.data(), "--group=kv", "--to", backup);
+        node.wipe();
+
+        current.storageTool(
+                "restore",
+                backup,
+                "--into",
+                node.data(),
+                "--cluster=restored",
+                "--node",
+                node,
+                "--yes");
+        node.setClassPath(current.classPath());
+        node.setClusterName("restored");
+        cluster.start(node);
+
+        assertThat(ClusterCheck.endOf(load, List.of(node)).keys()).isEqualTo(before.keys());
+    }
+
+    @Test
+    void rollingUpgradeLosesNothing() throws Exception {
+        ServerNode first = nodes.get(0);
+        ServerNode last = nodes.get(2);
+
+        restart(first, current, last); // a released leader catches up a current follower
+        restart(last, released, first); // and the other way round
+        restart(nodes.get(1), current, last);
+        restart(last, current, first);
+
+        assertThat(ClusterCheck.endOf(load, nodes).keys()).isGreaterThan(20 * WRITES);
+    }
+
+    /** Restarts a node on the given version, after the leader has compacted what it missed. */
+    private void restart(ServerNode node, Version version, ServerNode leader) throws Exception {
+        node.process().kill();
+        List<ServerNode> others = cluster.others(node);
+        cluster.transferTo(leader, others);
+        load.awaitProgress(others, WRITES);
+        snapshot(others);
+        node.setClassPath(version.classPath());
+        cluster.start(node);
+        cluster.awaitCaughtUp(node);
+        load.awaitProgress(nodes, WRITES);
+    }
+
+    private static void snapshot(List<ServerNode> nodes) {
+        for (ServerNode node : nodes) {
+            try (NodeClient client = node.client()) {
+                assertThat(client.command("RAFT.SNAPSHOT")).isInstanceOf(Outcome.Done.class);
+            }
+        }
+    }
+}
