@@ -52,14 +52,23 @@ final class GroupLog {
         try {
             error(log, format, group, thrown);
         } catch (Throwable e) {
-            // There is no memory even for that.
+            Thrown.loggingFailed(format, e);
         }
+    }
+
+    /** {@code Logger.isEnabledForLevel} does not exist in SLF4J 1.7. */
+    private static boolean isEnabled(Logger log, Level level) {
+        return switch (level) {
+            case ERROR -> log.isErrorEnabled();
+            case WARN -> log.isWarnEnabled();
+            default -> log.isInfoEnabled();
+        };
     }
 
     /** The context may cost, within the bound. */
     private void write(
             Logger log, Level level, LineLimit limit, String format, @Nullable Object[] about) {
-        if (!log.isEnabledForLevel(level) || !limit.admits()) {
+        if (!isEnabled(log, level) || !limit.admits()) {
             return;
         }
         MDC.put("raft.node", node.value());

@@ -59,7 +59,27 @@ final class Thrown {
             }
             write(log, level, format, printable);
         } catch (Throwable e) {
-            // There is nobody left to tell.
+            loggingFailed(format, e);
+        }
+    }
+
+    /**
+     * Reports a logger that cannot be linked on standard error, since it would otherwise hide every
+     * error. Other failures, such as a full heap, are transient and cost only this message.
+     */
+    static void loggingFailed(String format, Throwable failure) {
+        if (!(failure instanceof LinkageError)) {
+            return;
+        }
+        try {
+            System.err.println(
+                    "Lockstep could not log \""
+                            + format
+                            + "\": "
+                            + text(failure)
+                            + ". Use slf4j-api 1.7.36 or later and a logging backend that matches it.");
+        } catch (Throwable e) {
+            // Out of memory: the caller's error handling must still run.
         }
     }
 
