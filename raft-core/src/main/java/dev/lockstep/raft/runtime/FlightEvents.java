@@ -1,5 +1,9 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
+import java.time.Duration;
 import jdk.jfr.Category;
 import jdk.jfr.Description;
 import jdk.jfr.Enabled;
@@ -16,6 +20,47 @@ import jdk.jfr.Timespan;
  */
 final class FlightEvents {
     private FlightEvents() {}
+
+    static FlightRecorder.Span beginSync(String node) {
+        LogSync sync = new LogSync(node);
+        sync.begin();
+        return sync;
+    }
+
+    static void election(String node, GroupId group, long term) {
+        Election election = new Election();
+        election.term = term;
+        commit(election, node, group.name());
+    }
+
+    static void leadership(String node, GroupId group, long term, NodeId leader) {
+        Leadership leadership = new Leadership();
+        leadership.term = term;
+        leadership.leader = leader.value();
+        commit(leadership, node, group.name());
+    }
+
+    static void snapshot(String node, GroupId group, LogPosition at, String outcome) {
+        Snapshot snapshot = new Snapshot();
+        snapshot.outcome = outcome;
+        snapshot.term = at.term();
+        snapshot.index = at.index();
+        commit(snapshot, node, group.name());
+    }
+
+    static void loopStall(String node, String loop, Duration since, String stack) {
+        LoopStall stall = new LoopStall();
+        stall.loop = loop;
+        stall.stalled = since.toNanos();
+        stall.stack = stack;
+        commit(stall, node, "");
+    }
+
+    private static void commit(Told event, String node, String group) {
+        event.node = node;
+        event.group = group;
+        event.commit();
+    }
 
     /** What all have: they are told by the loop that saw it, so its stack says nothing. */
     @Category("Lockstep")

@@ -8,7 +8,12 @@ import dev.lockstep.raft.spi.RaftListener;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** Writes what befalls a host into a flight recording that asks for it, where the JDK has them. */
+/**
+ * Writes a host's events to JDK Flight Recorder.
+ *
+ * <p>This class is also loaded where {@code jdk.jfr} is absent. It must not name an event type,
+ * because the bytecode verifier would load that type; only {@link FlightEvents} does.
+ */
 final class FlightRecorder implements RaftListener {
     private static final Span NO_SPAN = together -> {};
 
@@ -37,60 +42,35 @@ final class FlightRecorder implements RaftListener {
     }
 
     Span syncBegins() {
-        FlightEvents.LogSync sync = new FlightEvents.LogSync(node);
-        sync.begin();
-        return sync;
-    }
-
-    private void commit(FlightEvents.Told event, @Nullable GroupId group) {
-        event.node = node;
-        event.group = group == null ? "" : group.name();
-        event.commit();
+        return FlightEvents.beginSync(node);
     }
 
     @Override
     public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {
         if (role == Role.CANDIDATE) {
-            FlightEvents.Election election = new FlightEvents.Election();
-            election.term = term;
-            commit(election, group);
+            FlightEvents.election(node, group, term);
         } else if (leader != null) {
-            FlightEvents.Leadership leadership = new FlightEvents.Leadership();
-            leadership.term = term;
-            leadership.leader = leader.value();
-            commit(leadership, group);
+            FlightEvents.leadership(node, group, term, leader);
         }
     }
 
     @Override
     public void snapshotTaken(GroupId group, LogPosition at) {
-        snapshot(group, at, "taken");
+        FlightEvents.snapshot(node, group, at, "taken");
     }
 
     @Override
     public void snapshotFailed(GroupId group, LogPosition at, Throwable why) {
-        snapshot(group, at, "failed: " + Thrown.text(why));
+        FlightEvents.snapshot(node, group, at, "failed: " + Thrown.text(why));
     }
 
     @Override
     public void snapshotInstalled(GroupId group, LogPosition at) {
-        snapshot(group, at, "installed");
-    }
-
-    private void snapshot(GroupId group, LogPosition at, String outcome) {
-        FlightEvents.Snapshot snapshot = new FlightEvents.Snapshot();
-        snapshot.outcome = outcome;
-        snapshot.term = at.term();
-        snapshot.index = at.index();
-        commit(snapshot, group);
+        FlightEvents.snapshot(node, group, at, "installed");
     }
 
     @Override
     public void loopStalled(String loop, Duration since, String stack) {
-        FlightEvents.LoopStall stall = new FlightEvents.LoopStall();
-        stall.loop = loop;
-        stall.stalled = since.toNanos();
-        stall.stack = stack;
-        commit(stall, null);
+        FlightEvents.loopStall(node, loop, since, stack);
     }
 }
