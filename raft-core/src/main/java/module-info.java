@@ -7,7 +7,7 @@ module dev.lockstep.raft.core {
     requires org.slf4j;
     // For who records; without it nothing is.
     requires static jdk.jfr;
-    requires static transitive org.jspecify;
+    requires static org.jspecify;
 
     exports dev.lockstep.raft.message;
     exports dev.lockstep.raft.model;

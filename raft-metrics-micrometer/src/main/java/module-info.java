@@ -4,7 +4,7 @@
 module dev.lockstep.raft.metrics.micrometer {
     requires transitive dev.lockstep.raft.core;
     requires transitive micrometer.core;
-    requires static transitive org.jspecify;
+    requires static org.jspecify;
 
     exports dev.lockstep.raft.metrics.micrometer;
 }

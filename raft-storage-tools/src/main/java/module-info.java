@@ -2,7 +2,7 @@
 module dev.lockstep.raft.storage.tools {
     requires dev.lockstep.raft.storage;
     requires info.picocli;
-    requires static transitive org.jspecify;
+    requires static org.jspecify;
 
     exports dev.lockstep.raft.storage.tools;
 

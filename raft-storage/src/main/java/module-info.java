@@ -3,7 +3,7 @@ module dev.lockstep.raft.storage {
     requires transitive dev.lockstep.raft.core;
     requires static jdk.unsupported; // DirectOption, where it is there
     requires org.slf4j;
-    requires static transitive org.jspecify;
+    requires static org.jspecify;
 
     exports dev.lockstep.raft.storage;
 }

@@ -5,8 +5,8 @@ module dev.lockstep.raft.testkit {
     requires dev.lockstep.raft.transport.netty;
     requires java.management;
     requires org.slf4j;
-    requires static transitive org.jspecify;
-    requires static transitive org.junit.jupiter.api;
+    requires static org.jspecify;
+    requires static org.junit.jupiter.api;
 
     exports dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.testkit.check;
