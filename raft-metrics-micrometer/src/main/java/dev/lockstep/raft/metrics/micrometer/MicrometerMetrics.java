@@ -272,7 +272,10 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
             return this;
         }
 
-        /** Times and sizes have histograms, where the registry can publish them. */
+        /**
+         * Publishes histogram buckets: 25 µs to 10 s for times, 1 to 1,024 for batch sizes, and 256
+         * B to 16 MiB for bytes. Use a {@code MeterFilter} to set other bounds.
+         */
         public Builder histograms() {
             histograms = true;
             return this;

@@ -7,12 +7,41 @@ import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 
 /** Meters with the same tags, which come and go together. */
 final class Registered {
+    /**
+     * From a hand-off between threads to the default request timeout, and densest where syncs and
+     * commits fall. Each bucket is a time series per timer and group.
+     */
+    private static final Duration[] TIME_BUCKETS =
+            LongStream.of(
+                            25,
+                            100,
+                            250,
+                            500,
+                            1_000,
+                            2_500,
+                            5_000,
+                            10_000,
+                            25_000,
+                            100_000,
+                            250_000,
+                            1_000_000,
+                            10_000_000)
+                    .mapToObj(micros -> Duration.ofNanos(micros * 1_000))
+                    .toArray(Duration[]::new);
+
+    private static final double[] COUNT_BUCKETS = {1, 4, 16, 64, 256, 1024};
+    private static final double[] BYTE_BUCKETS = {
+        256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20, 4 << 20, 16 << 20
+    };
+
     private final MeterRegistry registry;
     private final Tags tags;
     private final boolean histograms;
@@ -30,17 +59,18 @@ final class Registered {
                 Timer.builder(name)
                         .description(description)
                         .tags(tags.and(more))
-                        .publishPercentileHistogram(histograms)
+                        .serviceLevelObjectives(histograms ? TIME_BUCKETS : null)
                         .register(registry));
     }
 
     DistributionSummary summary(String name, String unit, String description) {
+        double[] buckets = unit.equals("bytes") ? BYTE_BUCKETS : COUNT_BUCKETS;
         return kept(
                 DistributionSummary.builder(name)
                         .baseUnit(unit)
                         .description(description)
                         .tags(tags)
-                        .publishPercentileHistogram(histograms)
+                        .serviceLevelObjectives(histograms ? buckets : null)
                         .register(registry));
     }
 
