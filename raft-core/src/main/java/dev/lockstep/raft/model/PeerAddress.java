@@ -1,5 +1,7 @@
 package dev.lockstep.raft.model;
 
+import java.util.List;
+
 /**
  * Where a host is reached. The name is resolved again at each connection, and is never taken for
  * the host's identity.
@@ -34,6 +36,12 @@ public record PeerAddress(NodeId node, String host, int port) {
             throw new IllegalArgumentException(
                     "a peer is written as node=host:port, not '" + text + "'");
         }
+        if (text.indexOf('=', equals + 1) >= 0 || text.indexOf(',') >= 0) {
+            throw new IllegalArgumentException(
+                    "expected one peer as node=host:port, not '"
+                            + text
+                            + "'; in a list, separate peers with commas");
+        }
         try {
             return new PeerAddress(
                     NodeId.of(text.substring(0, equals).trim()),
@@ -42,6 +50,20 @@ public record PeerAddress(NodeId node, String host, int port) {
         } catch (NumberFormatException e) {
             throw new IllegalArgumentException("the port in '" + text + "' is not a number", e);
         }
+    }
+
+    /**
+     * Parses peers separated by commas or line breaks, such as {@code n1=a:1, n2=b:2}. Blank items
+     * are skipped.
+     *
+     * @throws IllegalArgumentException if {@link #parse} rejects an item
+     */
+    public static List<PeerAddress> parseList(String text) {
+        return text.replace(',', '\n')
+                .lines()
+                .filter(item -> !item.isBlank())
+                .map(PeerAddress::parse)
+                .toList();
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.GroupHandle;
+import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.Threads;
 import dev.lockstep.raft.spi.Clock;
@@ -30,8 +31,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -277,15 +282,14 @@ public final class RaftHost implements AutoCloseable {
      * Collects what a host is made of. Cluster, node, peers, storage and transport must be given.
      */
     public static final class Builder {
-        /** What stands in a message beside a command or a part of a snapshot is less. */
-        private static final int AROUND_BYTES = 4096;
-
         private @Nullable ClusterId cluster;
         private @Nullable NodeId node;
         private Peers peers = Peers.at(List.of());
         private @Nullable Storage storage;
         private @Nullable Transport transport;
         private RaftOptions options = RaftOptions.defaults();
+        private final Map<GroupId, RaftOptions> groupOptions = new TreeMap<>();
+        private Function<String, @Nullable RaftOptions> optionsLookup = group -> null;
         private RaftListener listener = new RaftListener() {};
         private RaftMetrics metrics = RaftMetrics.NONE;
         private Clock clock = Clock.SYSTEM;
@@ -314,12 +318,16 @@ public final class RaftHost implements AutoCloseable {
 
         /**
          * Where the cluster's hosts are reached, this one included, each as {@code node=host:port}.
-         * Names are looked up anew at each connection. Hosts that are added to the cluster later
-         * needn't be here: they name the present ones, and are known once they have come. But a
-         * host whose directory was lost must be told of others, or it may take its groups for new.
+         * One argument may list several, separated by commas. Names are looked up anew at each
+         * connection. Hosts that are added to the cluster later needn't be here: they name the
+         * present ones, and are known once they have come. But a host whose directory was lost must
+         * be told of others, or it may take its groups for new.
          */
         public Builder peers(String... addresses) {
-            return peers(Arrays.stream(addresses).map(PeerAddress::parse).toList());
+            return peers(
+                    Arrays.stream(addresses)
+                            .flatMap(list -> PeerAddress.parseList(list).stream())
+                            .toList());
         }
 
         /** The same, as values. */
@@ -353,6 +361,32 @@ public final class RaftHost implements AutoCloseable {
         /** Limits and times; {@link RaftOptions#defaults} unless given. */
         public Builder options(RaftOptions limits) {
             options = limits;
+            return this;
+        }
+
+        /**
+         * Sets the options of one group, in place of the host's {@link #options}. Derive them from
+         * the host's using {@link RaftOptions#with}.
+         *
+         * <p>{@link #start} rejects them if {@code hostCacheBytes} or {@code hostPendingBytes}
+         * differs from the host's, if {@code sleepAfter} is set and {@code electionTimeout} differs
+         * from the host's, or if messages would be too large for the transport.
+         */
+        public Builder groupOptions(String group, RaftOptions options) {
+            groupOptions.put(GroupId.of(group), Objects.requireNonNull(options, "options"));
+            return this;
+        }
+
+        /**
+         * Sets the options of groups whose names are not known in advance. Options set by {@link
+         * #groupOptions(String, RaftOptions)} take precedence, and the same rules apply: opening a
+         * group that breaks one throws {@link IllegalArgumentException}.
+         *
+         * @param lookup called with the group's name by the thread that opens it; returns {@code
+         *     null} for the host's options
+         */
+        public Builder groupOptions(Function<String, @Nullable RaftOptions> lookup) {
+            optionsLookup = Objects.requireNonNull(lookup, "lookup");
             return this;
         }
 
@@ -454,7 +488,9 @@ public final class RaftHost implements AutoCloseable {
             Storage place = need("storage", storage);
             Transport carrier = need("transport", transport);
             checkPeers(self);
-            checkSizes(carrier);
+            GroupOptions checked =
+                    new GroupOptions(
+                            options, groupOptions, optionsLookup, carrier.maxMessageBytes());
             LogStore store = place.open(clusterId, self);
             try {
                 return new RaftHost(
@@ -463,7 +499,7 @@ public final class RaftHost implements AutoCloseable {
                                         store,
                                         carrier,
                                         peers,
-                                        options,
+                                        checked,
                                         listener,
                                         metrics,
                                         clock,
@@ -491,27 +527,6 @@ public final class RaftHost implements AutoCloseable {
                                 + ", is not among the peers "
                                 + peers.nodes()
                                 + "; its own address must be there too");
-            }
-        }
-
-        private void checkSizes(Transport carrier) {
-            int largest =
-                    Math.max(
-                            options.maxPayloadBytes(),
-                            Math.max(options.maxAppendBytes(), options.snapshotChunkBytes()));
-            if (carrier.maxMessageBytes() < (long) largest + AROUND_BYTES) {
-                throw new IllegalArgumentException(
-                        "the transport carries messages of up to "
-                                + carrier.maxMessageBytes()
-                                + " bytes, which is too little for maxPayloadBytes "
-                                + options.maxPayloadBytes()
-                                + ", maxAppendBytes "
-                                + options.maxAppendBytes()
-                                + " and snapshotChunkBytes "
-                                + options.snapshotChunkBytes()
-                                + ", and "
-                                + AROUND_BYTES
-                                + " around them. Raise its limit on every host, or lower these");
             }
         }
 

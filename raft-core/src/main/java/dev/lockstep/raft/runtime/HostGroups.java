@@ -27,7 +27,7 @@ public final class HostGroups {
     private final Map<Long, GroupHandle> open;
 
     private final List<NodeId> nodes;
-    private final RaftOptions options;
+    private final GroupOptions options;
     private final SplittableRandom random;
     private final Callbacks callbacks;
     private final LogStore store;
@@ -49,7 +49,7 @@ public final class HostGroups {
     HostGroups(
             Map<Long, GroupHandle> open,
             List<NodeId> nodes,
-            RaftOptions options,
+            GroupOptions options,
             SplittableRandom random,
             Callbacks callbacks,
             LogStore store,
@@ -128,6 +128,7 @@ public final class HostGroups {
                             + ": "
                             + founders);
         }
+        RaftOptions groupOptions = options.of(group);
         GroupHandle handle;
         Placement.Place place;
         long seed;
@@ -151,7 +152,7 @@ public final class HostGroups {
                     new GroupHandle(
                             group,
                             place.host,
-                            options,
+                            groupOptions,
                             place.apply,
                             callbacks,
                             new PendingBytes(pendingBytes, open::size),
@@ -204,7 +205,8 @@ public final class HostGroups {
         EventLoop.Cancellation unusedDeadline =
                 first.loop()
                         .at(
-                                first.clock().nanoTime() + options.proposalTimeout().toNanos(),
+                                first.clock().nanoTime()
+                                        + options.host().proposalTimeout().toNanos(),
                                 removal::expire);
         return removal.future();
     }

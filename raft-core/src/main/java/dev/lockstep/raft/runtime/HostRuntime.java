@@ -83,7 +83,7 @@ public final class HostRuntime {
             LogStore store,
             Transport transport,
             Peers peers,
-            RaftOptions options,
+            GroupOptions options,
             RaftListener listener,
             RaftMetrics metrics,
             Clock clock,
@@ -130,7 +130,7 @@ public final class HostRuntime {
             spans = recorder::syncBegins;
         }
         RaftListener listener = new GuardedListener(List.copyOf(listeners));
-        options = parts.options();
+        options = parts.options().host();
         // Of two hosts, or two starts of one, no two ids may be the same, whatever seed they are
         // given.
         HostIdentity self = store.identity();
@@ -178,7 +178,7 @@ public final class HostRuntime {
                 new HostGroups(
                         open,
                         parts.peers().nodes(),
-                        options,
+                        parts.options(),
                         random,
                         callbacks,
                         store,
@@ -188,14 +188,7 @@ public final class HostRuntime {
                         receiveLoop,
                         placement,
                         new Openings(
-                                store,
-                                writer,
-                                logLoop,
-                                readLoop,
-                                receiveLoop,
-                                clock,
-                                options,
-                                listener));
+                                store, writer, logLoop, readLoop, receiveLoop, clock, listener));
         transport.start(store.identity(), parts.peers(), hostLoops);
         beginning.started(transport::close);
         hostLoops.start(transport.loop(), workers, writer);

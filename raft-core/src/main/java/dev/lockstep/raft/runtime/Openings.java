@@ -44,7 +44,6 @@ final class Openings {
     private final EventLoop readLoop;
     private final EventLoop receiveLoop;
     private final Clock clock;
-    private final RaftOptions options;
     private final RaftListener listener;
     private final Queue<Opened> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -88,7 +87,6 @@ final class Openings {
             EventLoop readLoop,
             EventLoop receiveLoop,
             Clock clock,
-            RaftOptions options,
             RaftListener listener) {
         this.store = store;
         this.writer = writer;
@@ -96,7 +94,6 @@ final class Openings {
         this.readLoop = readLoop;
         this.receiveLoop = receiveLoop;
         this.clock = clock;
-        this.options = options;
         this.listener = listener;
     }
 
@@ -199,6 +196,7 @@ final class Openings {
             return;
         }
         GroupId group = opened.group();
+        RaftOptions options = opened.handle().options();
         Replica replica;
         try {
             RaftCore core =

@@ -64,7 +64,7 @@ class OpeningsTest {
             new LogWriter(
                     store, loop, clock, 1, new Disk(), RaftMetrics.NONE, FlightRecorder::noSync);
     private final Openings openings =
-            new Openings(store, writer, loop, loop, loop, clock, OPTIONS, new Throwing());
+            new Openings(store, writer, loop, loop, loop, clock, new Throwing());
 
     private final class Throwing implements RaftListener {
         @Override

@@ -1,0 +1,106 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.RaftOptions;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Chooses each group's options and checks them against what the groups of a host share. */
+public final class GroupOptions {
+    /** An upper bound on the size of a message without its commands or snapshot chunk. */
+    private static final int MESSAGE_OVERHEAD_BYTES = 4096;
+
+    private final RaftOptions host;
+    private final Map<GroupId, RaftOptions> named;
+    private final Function<String, @Nullable RaftOptions> lookup;
+    private final long maxMessageBytes;
+
+    /**
+     * Checks the options of the host and of the named groups.
+     *
+     * @param lookup consulted for groups that are not in {@code named}
+     * @param maxMessageBytes the transport's limit
+     */
+    public GroupOptions(
+            RaftOptions host,
+            Map<GroupId, RaftOptions> named,
+            Function<String, @Nullable RaftOptions> lookup,
+            long maxMessageBytes) {
+        this.host = host;
+        this.named = Map.copyOf(named);
+        this.lookup = lookup;
+        this.maxMessageBytes = maxMessageBytes;
+        checkMessageSize("", host);
+        named.forEach(this::check);
+    }
+
+    RaftOptions host() {
+        return host;
+    }
+
+    /** Runs application code, so the caller must hold no lock. */
+    RaftOptions of(GroupId group) {
+        RaftOptions options =
+                named.containsKey(group) ? named.get(group) : lookup.apply(group.name());
+        if (options == null) {
+            return host;
+        }
+        check(group, options);
+        return options;
+    }
+
+    private void check(GroupId group, RaftOptions options) {
+        String context = "group " + group + ": ";
+        checkShared(context + "hostCacheBytes", options.hostCacheBytes(), host.hostCacheBytes());
+        checkShared(
+                context + "hostPendingBytes", options.hostPendingBytes(), host.hostPendingBytes());
+        if (!options.sleepAfter().isZero()
+                && !options.electionTimeout().equals(host.electionTimeout())) {
+            throw new IllegalArgumentException(
+                    context
+                            + "electionTimeout ("
+                            + options.electionTimeout()
+                            + ") differs from the host's ("
+                            + host.electionTimeout()
+                            + "), but sleeping groups share the host's failure detector. Use the"
+                            + " host's electionTimeout, or set sleepAfter to zero for this group");
+        }
+        checkMessageSize(context, options);
+    }
+
+    private static void checkShared(String option, int groupValue, int hostValue) {
+        if (groupValue != hostValue) {
+            throw new IllegalArgumentException(
+                    option
+                            + " ("
+                            + groupValue
+                            + ") differs from the host's ("
+                            + hostValue
+                            + "), but it limits all groups together. Set it on the host, and"
+                            + " derive the group's options from the host's using with()");
+        }
+    }
+
+    private void checkMessageSize(String context, RaftOptions options) {
+        int largest =
+                Math.max(
+                        options.maxPayloadBytes(),
+                        Math.max(options.maxAppendBytes(), options.snapshotChunkBytes()));
+        if (maxMessageBytes < (long) largest + MESSAGE_OVERHEAD_BYTES) {
+            throw new IllegalArgumentException(
+                    context
+                            + "the transport carries messages of up to "
+                            + maxMessageBytes
+                            + " bytes, which is too little for maxPayloadBytes "
+                            + options.maxPayloadBytes()
+                            + ", maxAppendBytes "
+                            + options.maxAppendBytes()
+                            + " and snapshotChunkBytes "
+                            + options.snapshotChunkBytes()
+                            + ", and "
+                            + MESSAGE_OVERHEAD_BYTES
+                            + " bytes of overhead. Raise its limit on every host, or lower these");
+        }
+    }
+}
