@@ -33,6 +33,7 @@
         <module>raft-storage</module>
         <module>raft-storage-tools</module>
         <module>raft-transport-netty</module>
+        <module>raft-config</module>
         <module>raft-metrics-micrometer</module>
         <module>raft-testkit</module>
         <module>examples</module>

@@ -45,6 +45,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-config</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-metrics-micrometer</artifactId>
                 <version>${project.version}</version>
             </dependency>

@@ -1,0 +1,205 @@
+package dev.lockstep.raft.config;
+
+import dev.lockstep.raft.model.GroupId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Combines configuration sources. Each is read when it is added, and overrides earlier ones key by
+ * key. Keys ignore letter case and the separators {@code . - _}, and may start with {@code
+ * lockstep.}.
+ *
+ * <p>Adding a source throws {@link IllegalArgumentException} if it has an unknown key, or two
+ * different values for one key. Not thread-safe.
+ */
+public final class ConfigLoader {
+    private static final String ENVIRONMENT_PREFIX = "LOCKSTEP_";
+
+    /** Kubernetes injects these for each service whose name starts with "lockstep". */
+    private static final Pattern SERVICE_LINK =
+            Pattern.compile(
+                    "\\w+_(SERVICE_HOST=|SERVICE_PORT(_\\w+)?=|PORT_\\d+_(TCP|UDP|SCTP)\\w*="
+                            + "|PORT=(tcp|udp|sctp)://)");
+
+    private final Map<KeyName, Setting> settings = new LinkedHashMap<>();
+
+    ConfigLoader() {}
+
+    /**
+     * Adds a properties file in UTF-8, or in UTF-16 with a byte order mark.
+     *
+     * @throws IOException if the file cannot be read or decoded
+     */
+    public ConfigLoader file(Path file) throws IOException {
+        return add(PropertiesFile.read(file));
+    }
+
+    /** Adds properties, including their defaults. */
+    public ConfigLoader properties(Properties properties) {
+        return properties(properties, "");
+    }
+
+    /**
+     * Adds the properties that start with a prefix, and ignores the others.
+     *
+     * @param prefix removed from each key; for example {@code "lockstep."}
+     */
+    public ConfigLoader properties(Properties properties, String prefix) {
+        Map<String, Object> all = new TreeMap<>();
+        properties.stringPropertyNames().forEach(key -> all.put(key, properties.getProperty(key)));
+        properties.forEach((key, value) -> all.put(key.toString(), value)); // not only strings
+        List<Setting> layer = new ArrayList<>();
+        all.forEach(
+                (key, value) -> {
+                    if (hasPrefix(key, prefix)) {
+                        flatten(key.substring(prefix.length()), value, "properties", layer);
+                    }
+                });
+        return add(layer);
+    }
+
+    /** Adds a map of strings, numbers, booleans, durations, paths, collections or nested maps. */
+    public ConfigLoader map(Map<String, ?> values) {
+        return map(values, "map");
+    }
+
+    /**
+     * Adds a map, as {@link #map(Map)} does.
+     *
+     * @param source the map's name in error messages
+     */
+    public ConfigLoader map(Map<String, ?> values, String source) {
+        List<Setting> layer = new ArrayList<>();
+        values.forEach((key, value) -> flatten(key, value, source, layer));
+        return add(layer);
+    }
+
+    /** Adds this process's environment, as {@link #environment(Map)} does. */
+    public ConfigLoader environment() {
+        return environment(System.getenv());
+    }
+
+    /** Adds the variables that start with {@code LOCKSTEP_}, except Kubernetes service links. */
+    public ConfigLoader environment(Map<String, String> variables) {
+        return environment(
+                variables,
+                message -> {
+                    throw new IllegalArgumentException(message);
+                });
+    }
+
+    /**
+     * Adds variables from an environment in which other programs use the prefix too.
+     *
+     * @param onUnknown receives a message for each unknown variable, which is then skipped
+     */
+    public ConfigLoader environment(Map<String, String> variables, Consumer<String> onUnknown) {
+        List<Setting> layer = new ArrayList<>();
+        for (Map.Entry<String, String> variable : new TreeMap<>(variables).entrySet()) {
+            String name = variable.getKey();
+            if (!hasPrefix(name, ENVIRONMENT_PREFIX)) {
+                continue;
+            }
+            Setting setting = new Setting(name, variable.getValue(), "environment");
+            if (KeyName.parse(name) != null) {
+                layer.add(setting);
+            } else if (!SERVICE_LINK.matcher(name + "=" + variable.getValue()).lookingAt()) {
+                String nearest =
+                        KeyName.nearest(name).replaceAll("[.-]", "_").toUpperCase(Locale.ROOT);
+                onUnknown.accept(unknown(setting, ENVIRONMENT_PREFIX + nearest));
+            }
+        }
+        return add(layer);
+    }
+
+    /**
+     * Parses the values in effect. May resolve host names, but opens no storage and binds no port.
+     *
+     * @throws IllegalArgumentException if a required key is missing or a value is invalid
+     */
+    public HostConfig load() {
+        Map<String, Setting> host = new TreeMap<>();
+        Map<String, Map<String, Setting>> groups = new TreeMap<>();
+        settings.forEach(
+                (key, setting) -> {
+                    Map<String, Setting> scope =
+                            key.group().isEmpty()
+                                    ? host
+                                    : groups.computeIfAbsent(key.group(), group -> new TreeMap<>());
+                    scope.put(key.name(), setting);
+                });
+        return new HostConfig(new Settings(host), groups);
+    }
+
+    private ConfigLoader add(List<Setting> layer) {
+        Map<KeyName, Setting> added = new LinkedHashMap<>();
+        for (Setting setting : layer) {
+            Setting other = added.put(resolve(setting), setting);
+            if (other != null && !other.value().toString().equals(setting.value().toString())) {
+                throw new IllegalArgumentException(
+                        other + " and " + setting + " give one key different values; remove one");
+            }
+        }
+        settings.putAll(added);
+        return this;
+    }
+
+    private static KeyName resolve(Setting setting) {
+        KeyName key = KeyName.parse(setting.key());
+        if (key == null) {
+            throw new IllegalArgumentException(unknown(setting, KeyName.nearest(setting.key())));
+        }
+        if (!key.group().isEmpty()) {
+            GroupId group = setting.as(value -> GroupId.of(key.group()));
+            if (!Keys.PER_GROUP.contains(key.name())) {
+                throw new IllegalArgumentException(
+                        setting
+                                + ": "
+                                + key.name()
+                                + " applies to the whole host and cannot be set for group "
+                                + group);
+            }
+        }
+        return key;
+    }
+
+    private static void flatten(
+            String key, @Nullable Object value, String source, List<Setting> layer) {
+        if (value instanceof Map<?, ?> nested) {
+            nested.forEach((name, item) -> flatten(key + "." + name, item, source, layer));
+        } else if (value instanceof Object[] items) {
+            flatten(key, Arrays.asList(items), source, layer);
+        } else if (value instanceof char[] characters) {
+            flatten(key, new String(characters), source, layer);
+        } else if (value instanceof Collection<?> items) {
+            flatten(
+                    key,
+                    items.stream().map(String::valueOf).collect(Collectors.joining(",")),
+                    source,
+                    layer);
+        } else {
+            layer.add(new Setting(key, value == null ? "" : value, source));
+        }
+    }
+
+    private static boolean hasPrefix(String key, String prefix) {
+        return KeyName.foldGroup(key).startsWith(KeyName.foldGroup(prefix));
+    }
+
+    private static String unknown(Setting setting, String nearest) {
+        return "unknown key " + setting + "; did you mean '" + nearest + "'?";
+    }
+}

@@ -1,0 +1,141 @@
+package dev.lockstep.raft.config;
+
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * A host's configuration: identity, options, threads, storage, transport and TLS. Immutable.
+ *
+ * <pre>{@code
+ * HostConfig config = HostConfig.loader().file(path).environment().load();
+ * RaftHost host = config.hostBuilder().start();
+ * }</pre>
+ */
+public final class HostConfig {
+    private final Settings settings;
+    private final ClusterId cluster;
+    private final NodeId node;
+    private final List<PeerAddress> peers;
+    private final Path directory;
+    private final RaftOptions options;
+    private final Map<String, RaftOptions> groups = new TreeMap<>();
+    private final FileStorage storage;
+    private final TransportConfig transport;
+
+    HostConfig(Settings settings, Map<String, Map<String, Setting>> groupSettings) {
+        this.settings = settings;
+        cluster = settings.require("cluster").as(value -> new ClusterId(Values.text(value)));
+        node = settings.require("node").as(value -> NodeId.of(Values.text(value)));
+        peers = readPeers(settings, node);
+        directory = settings.require("storage.directory").as(Values::path);
+        options = readOptions(settings);
+        groupSettings.forEach(
+                (group, overrides) ->
+                        groups.put(group, readOptions(settings.overriddenBy(overrides))));
+        storage = settings.apply(Keys.STORAGE, FileStorage.in(directory));
+        transport = TransportConfig.read(settings, peers);
+        settings.apply(Keys.THREADS, RaftHost.builder()); // reports invalid values at load time
+    }
+
+    /** Returns a loader without any source. */
+    public static ConfigLoader loader() {
+        return new ConfigLoader();
+    }
+
+    /** Returns a new builder that is ready to start, with a transport of its own. */
+    public RaftHost.Builder hostBuilder() {
+        RaftHost.Builder builder =
+                RaftHost.builder()
+                        .cluster(cluster.value())
+                        .node(node.value())
+                        .peers(peers)
+                        .options(options)
+                        .storage(storage)
+                        .transport(newTransport());
+        // Named groups are checked by start(). The lookup covers other spellings of their names.
+        groups.forEach(builder::groupOptions);
+        builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
+        return settings.apply(Keys.THREADS, builder);
+    }
+
+    /**
+     * Creates an unstarted transport. To keep a reference to a host's transport, pass this one to
+     * {@link RaftHost.Builder#transport}.
+     */
+    public NettyTransport newTransport() {
+        return transport.create();
+    }
+
+    /** Returns the cluster's name. */
+    public ClusterId cluster() {
+        return cluster;
+    }
+
+    /** Returns this host's name. */
+    public NodeId node() {
+        return node;
+    }
+
+    /** Returns the peers, including this host. */
+    public List<PeerAddress> peers() {
+        return peers;
+    }
+
+    /** Returns the data directory as it was given. */
+    public Path directory() {
+        return directory;
+    }
+
+    /** Returns the host's options. */
+    public RaftOptions options() {
+        return options;
+    }
+
+    /** Returns the host's options with a group's overrides applied. */
+    public RaftOptions options(String group) {
+        return groups.getOrDefault(KeyName.foldGroup(group), options);
+    }
+
+    /** Returns the transport's options. */
+    public NettyOptions transportOptions() {
+        return transport.options();
+    }
+
+    /** Returns the TLS options, or empty for plaintext. */
+    public Optional<TlsOptions> tls() {
+        return Optional.ofNullable(transport.tls());
+    }
+
+    private static RaftOptions readOptions(Settings settings) {
+        RaftOptions.Builder builder = settings.apply(Keys.RAFT, RaftOptions.defaults().with());
+        return settings.validate(builder::build);
+    }
+
+    private static List<PeerAddress> readPeers(Settings settings, NodeId self) {
+        Setting setting = settings.require("peers");
+        List<PeerAddress> peers =
+                setting.as(value -> PeerAddress.parseList(String.join(",", Values.list(value))));
+        if (!setting.as(value -> Peers.at(peers)).nodes().contains(self)) {
+            throw new IllegalArgumentException(
+                    setting
+                            + " doesn't name this node, "
+                            + self
+                            + "; add its address or correct "
+                            + settings.require("node"));
+        }
+        return peers;
+    }
+}

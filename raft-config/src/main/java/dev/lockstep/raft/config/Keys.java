@@ -1,0 +1,131 @@
+package dev.lockstep.raft.config;
+
+import static dev.lockstep.raft.config.Values.address;
+import static dev.lockstep.raft.config.Values.bool;
+import static dev.lockstep.raft.config.Values.duration;
+import static dev.lockstep.raft.config.Values.intBytes;
+import static dev.lockstep.raft.config.Values.integer;
+import static dev.lockstep.raft.config.Values.list;
+import static dev.lockstep.raft.config.Values.longBytes;
+
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/** Every configuration key, and what it sets. */
+final class Keys {
+    /** Applied in order: the election timeout also sets a default heartbeat interval. */
+    static final List<Key<RaftOptions.Builder>> RAFT =
+            List.of(
+                    key("election-timeout", (b, v) -> b.electionTimeout(duration(v))),
+                    key("heartbeat-interval", (b, v) -> b.heartbeatInterval(duration(v))),
+                    key("proposal-timeout", (b, v) -> b.proposalTimeout(duration(v))),
+                    key("max-payload-bytes", (b, v) -> b.maxPayloadBytes(intBytes(v))),
+                    key("max-append-bytes", (b, v) -> b.maxAppendBytes(intBytes(v))),
+                    key("max-inflight-messages", (b, v) -> b.maxInflightMessages(integer(v))),
+                    key("max-inflight-bytes", (b, v) -> b.maxInflightBytes(intBytes(v))),
+                    key("max-uncommitted-bytes", (b, v) -> b.maxUncommittedBytes(intBytes(v))),
+                    key("max-unapplied-bytes", (b, v) -> b.maxUnappliedBytes(intBytes(v))),
+                    key("max-applying-bytes", (b, v) -> b.maxApplyingBytes(intBytes(v))),
+                    key("cache-bytes", (b, v) -> b.cacheBytes(intBytes(v))),
+                    key("host-cache-bytes", (b, v) -> b.hostCacheBytes(intBytes(v))),
+                    key("max-pending-bytes", (b, v) -> b.maxPendingBytes(intBytes(v))),
+                    key("host-pending-bytes", (b, v) -> b.hostPendingBytes(intBytes(v))),
+                    key("snapshot-bytes", (b, v) -> b.snapshotBytes(intBytes(v))),
+                    key("snapshot-entries", (b, v) -> b.snapshotEntries(integer(v))),
+                    key("kept-log-bytes", (b, v) -> b.keptLogBytes(intBytes(v))),
+                    key("snapshot-chunk-bytes", (b, v) -> b.snapshotChunkBytes(intBytes(v))),
+                    key("snapshots-from-followers", (b, v) -> b.snapshotsFromFollowers(bool(v))),
+                    key("session-timeout", (b, v) -> b.sessionTimeout(duration(v))),
+                    key("max-sessions", (b, v) -> b.maxSessions(integer(v))),
+                    key("max-session-answers", (b, v) -> b.maxSessionAnswers(integer(v))),
+                    key("compare-state-every", (b, v) -> b.compareStateEvery(integer(v))),
+                    key("lease-reads", (b, v) -> b.leaseReads(bool(v))),
+                    key("clock-drift-ppm", (b, v) -> b.clockDriftPpm(integer(v))),
+                    key("sleep-after", (b, v) -> b.sleepAfter(duration(v))),
+                    key("election-priority", (b, v) -> b.electionPriority(integer(v))));
+
+    static final List<Key<RaftHost.Builder>> THREADS =
+            List.of(
+                    key("core-threads", (b, v) -> b.coreThreads(integer(v))),
+                    key("apply-threads", (b, v) -> b.applyThreads(integer(v))),
+                    key("stall-timeout", (b, v) -> b.stallTimeout(duration(v))));
+
+    static final List<Key<FileStorage>> STORAGE =
+            List.of(
+                    key("storage.segment-bytes", (b, v) -> b.withSegmentBytes(intBytes(v))),
+                    key("storage.log-bytes", (b, v) -> b.withLogBytes(longBytes(v))),
+                    key(
+                            "storage.snapshot-bytes-per-second",
+                            (b, v) -> b.withSnapshotBytesPerSecond(longBytes(v))));
+
+    static final List<Key<NettyOptions.Builder>> TRANSPORT =
+            List.of(
+                    key("transport.bind-address", (b, v) -> b.bindAddress(address(v))),
+                    key("transport.connect-timeout", (b, v) -> b.connectTimeout(duration(v))),
+                    key("transport.handshake-timeout", (b, v) -> b.handshakeTimeout(duration(v))),
+                    key("transport.max-frame-bytes", (b, v) -> b.maxFrameBytes(intBytes(v))),
+                    key(
+                            "transport.max-queued-control-bytes",
+                            (b, v) -> b.maxQueuedControlBytes(longBytes(v))),
+                    key(
+                            "transport.max-queued-log-bytes",
+                            (b, v) -> b.maxQueuedLogBytes(longBytes(v))),
+                    key(
+                            "transport.max-queued-snapshot-bytes",
+                            (b, v) -> b.maxQueuedSnapshotBytes(longBytes(v))),
+                    key("transport.keepalive-interval", (b, v) -> b.keepaliveInterval(duration(v))),
+                    key("transport.keepalive-timeout", (b, v) -> b.keepaliveTimeout(duration(v))),
+                    key("transport.listed-peers-only", (b, v) -> b.listedPeersOnly(bool(v))));
+
+    static final List<Key<TlsOptions>> TLS =
+            List.of(
+                    key("tls.protocols", (b, v) -> b.withProtocols(list(v))),
+                    key("tls.ciphers", (b, v) -> b.withCiphers(list(v))),
+                    key("tls.reload-interval", (b, v) -> b.withReloadInterval(duration(v))));
+
+    /** Keys that are read by name because they have no setter of their own. */
+    private static final List<String> OTHER =
+            List.of(
+                    "cluster",
+                    "node",
+                    "peers",
+                    "storage.directory",
+                    "transport.min-backoff",
+                    "transport.max-backoff",
+                    "transport.plaintext",
+                    "tls.certificate",
+                    "tls.key",
+                    "tls.trusted");
+
+    static final List<String> ALL =
+            Stream.of(
+                            OTHER,
+                            names(RAFT),
+                            names(THREADS),
+                            names(STORAGE),
+                            names(TRANSPORT),
+                            names(TLS))
+                    .flatMap(List::stream)
+                    .toList();
+
+    static final List<String> PER_GROUP =
+            names(RAFT).stream().filter(name -> !name.startsWith("host-")).toList();
+
+    record Key<T>(String name, BiFunction<T, Object, T> setter) {}
+
+    private Keys() {}
+
+    private static <T> Key<T> key(String name, BiFunction<T, Object, T> setter) {
+        return new Key<>(name, setter);
+    }
+
+    private static <T> List<String> names(List<Key<T>> keys) {
+        return keys.stream().map(Key::name).toList();
+    }
+}

@@ -1,0 +1,9 @@
+/** Builds a host from properties, a map or environment variables. */
+module dev.lockstep.raft.config {
+    requires transitive dev.lockstep.raft.core;
+    requires transitive dev.lockstep.raft.storage;
+    requires transitive dev.lockstep.raft.transport.netty;
+    requires static org.jspecify;
+
+    exports dev.lockstep.raft.config;
+}
