@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A node of the cluster: a host with one group, and the server that lets Redis clients in. */
 public final class KvNode implements AutoCloseable {
+    static final String GROUP = "kv";
+
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
@@ -67,6 +70,10 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
+    /** The settings of the store that runs on the host. */
+    private record Service(
+            List<NodeId> founders, InetSocketAddress redis, @Nullable InetSocketAddress http) {}
+
     private KvNode(
             RaftHost host,
             RaftGroup group,
@@ -97,27 +104,55 @@ public final class KvNode implements AutoCloseable {
      * @throws IOException when the directory or a port can't be used; its message says why
      */
     public static KvNode start(Config config) throws IOException {
-        Meters meters = config.http() == null ? null : new Meters(config.node());
         TlsOptions tls = config.tls();
         NettyOptions net =
                 NettyOptions.defaults().with().listedPeersOnly(config.listedPeersOnly()).build();
         NettyTransport transport =
                 tls == null ? NettyTransport.plaintext(net) : NettyTransport.tls(tls, net);
-        RaftHost host =
+        RaftHost.Builder builder =
                 RaftHost.builder()
                         .cluster(config.cluster().value())
                         .node(config.node().value())
                         .peers(config.peers())
                         .storage(config.storage())
                         .transport(transport)
-                        .options(config.options())
-                        .metrics(meters == null ? RaftMetrics.NONE : meters.ofHost())
-                        .start();
-        if (meters != null && tls != null) {
-            meters.watchCertificate(transport);
+                        .options(config.options());
+        return start(
+                builder,
+                config.node(),
+                tls == null ? null : transport,
+                new Service(config.founders(), config.redis(), config.http()));
+    }
+
+    /** Starts a node from a loaded configuration. The other parameters are as in {@link Config}. */
+    static KvNode start(
+            HostConfig config,
+            List<NodeId> founders,
+            InetSocketAddress redis,
+            @Nullable InetSocketAddress http)
+            throws IOException {
+        NettyTransport transport = config.newTransport();
+        return start(
+                config.hostBuilder().transport(transport),
+                config.node(),
+                config.tls().isPresent() ? transport : null,
+                new Service(founders, redis, http));
+    }
+
+    private static KvNode start(
+            RaftHost.Builder builder,
+            NodeId node,
+            @Nullable NettyTransport tlsTransport,
+            Service service)
+            throws IOException {
+        Meters meters = service.http() == null ? null : new Meters(node);
+        RaftHost host =
+                builder.metrics(meters == null ? RaftMetrics.NONE : meters.ofHost()).start();
+        if (meters != null && tlsTransport != null) {
+            meters.watchCertificate(tlsTransport);
         }
         try {
-            return open(config, host, meters);
+            return open(service, host, meters);
         } catch (IOException | RuntimeException e) {
             try {
                 host.close();
@@ -128,14 +163,14 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private static KvNode open(Config config, RaftHost host, @Nullable Meters meters)
+    private static KvNode open(Service service, RaftHost host, @Nullable Meters meters)
             throws IOException {
         KvStore store = new KvStore();
-        RaftGroup group = host.open("kv", config.founders(), store);
-        KvServer server = KvServer.start(group, store, Clock.SYSTEM, config.redis());
+        RaftGroup group = host.open(GROUP, service.founders(), store);
+        KvServer server = KvServer.start(group, store, Clock.SYSTEM, service.redis());
         try {
             // Last, since a host without its group would be called ready.
-            return new KvNode(host, group, server, meters, listen(config.http(), host, meters));
+            return new KvNode(host, group, server, meters, listen(service.http(), host, meters));
         } catch (IOException | RuntimeException e) {
             server.close();
             throw e;

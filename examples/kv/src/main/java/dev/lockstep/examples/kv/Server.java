@@ -1,26 +1,23 @@
 package dev.lockstep.examples.kv;
 
-import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
-import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.storage.FileStorage;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
 import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -38,6 +35,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         footer = {
             "",
+            "Options override variables such as LOCKSTEP_NODE, which override the file.",
             "Exits with 0 or 143 when it is told to stop, 1 when it can't run, 2 for a wrong option."
         })
 public final class Server implements Callable<Integer> {
@@ -47,25 +45,9 @@ public final class Server implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Properties with the names of these options.")
-    @SuppressWarnings("UnusedVariable") // useConfigFile reads it, ahead of the others
+            description = "A properties file with these options or any Lockstep configuration key.")
+    @SuppressWarnings("UnusedVariable") // configFile reads it, ahead of the others
     private Path config = Path.of("");
-
-    @Option(names = "--cluster", required = true, description = "The name that all nodes share.")
-    private String cluster = "";
-
-    @Option(names = "--node", required = true, description = "Which of the peers this is.")
-    private String node = "";
-
-    @Option(
-            names = "--peers",
-            required = true,
-            split = ",",
-            paramLabel = "NODE=HOST:PORT",
-            description =
-                    "Where the nodes reach each other, this one included. Who joins a running cluster names the"
-                            + " present nodes and itself, and they needn't know it.")
-    private List<String> peers = new ArrayList<>();
 
     @Option(
             names = "--founders",
@@ -73,21 +55,6 @@ public final class Server implements Callable<Integer> {
             paramLabel = "NODE",
             description = "The nodes of the cluster's first start; all peers unless told.")
     private List<String> founders = new ArrayList<>();
-
-    @Option(
-            names = "--listed-peers-only",
-            fallbackValue = "true", // though the file of options has said so already
-            description =
-                    "Refuse nodes that aren't among --peers. Who is to join must be named there first, which"
-                            + " takes a restart.")
-    private boolean listedPeersOnly;
-
-    @Option(
-            names = "--data",
-            required = true,
-            paramLabel = "DIR",
-            description = "Its directory; made if need be.")
-    private Path data = Path.of("");
 
     @Option(
             names = "--redis-port",
@@ -115,16 +82,6 @@ public final class Server implements Callable<Integer> {
     private String httpBind = "";
 
     @Option(
-            names = "--election-timeout",
-            defaultValue = "1000",
-            paramLabel = "MILLIS",
-            description = "How long without a leader before an election (${DEFAULT-VALUE}).")
-    private int electionTimeoutMillis;
-
-    @Mixin private DiskOptions disk = new DiskOptions();
-    @Mixin private TlsFiles tls = new TlsFiles();
-
-    @Option(
             names = "--exit-with-stdin",
             fallbackValue = "true", // though the file of options has said so already
             description = "Stop when standard input ends, as when the parent dies.")
@@ -138,33 +95,47 @@ public final class Server implements Callable<Integer> {
 
     /** Runs until the end, and returns the exit code. */
     static int run(PrintWriter errors, String... args) {
+        return run(errors, System.getenv(), args);
+    }
+
+    static int run(PrintWriter errors, Map<String, String> environment, String... args) {
         CommandLine line = new CommandLine(new Server()).setErr(errors);
         line.setParameterExceptionHandler(
                 (wrong, given) -> fail(line, wrong, CommandLine.ExitCode.USAGE));
         line.setExecutionExceptionHandler(
                 (failure, command, parsed) -> fail(line, failure, CommandLine.ExitCode.SOFTWARE));
         try {
-            useConfigFile(line, args);
-        } catch (IOException e) {
+            configure(line, environment, args);
+        } catch (IOException | IllegalArgumentException e) {
             return fail(line, e, CommandLine.ExitCode.USAGE);
         }
         return line.execute(args);
     }
 
-    /**
-     * The file's values are defaults, so they must be known before the command line is read in
-     * earnest.
-     */
-    private static void useConfigFile(CommandLine line, String... args) throws IOException {
+    /** Reads the file and the environment, which supply defaults for parsing the command line. */
+    static ServerConfig configure(CommandLine line, Map<String, String> environment, String... args)
+            throws IOException {
+        HostFlag.ALL.forEach(flag -> line.getCommandSpec().addOption(flag.toOption()));
+        ServerConfig sources = new ServerConfig(line.getCommandSpec());
+        Path file = configFile(environment, args);
+        if (file != null) {
+            sources.addFile(file);
+        }
+        sources.addEnvironment(environment);
+        line.setDefaultValueProvider(sources);
+        return sources;
+    }
+
+    private static @Nullable Path configFile(Map<String, String> environment, String... args) {
         for (int i = 0; i < args.length; i++) {
             if (args[i].equals("--config") && i + 1 < args.length) {
-                line.setDefaultValueProvider(
-                        ConfigFile.read(Path.of(args[i + 1]), line.getCommandSpec()));
+                return Path.of(args[i + 1]);
             } else if (args[i].startsWith("--config=")) {
-                Path file = Path.of(args[i].substring("--config=".length()));
-                line.setDefaultValueProvider(ConfigFile.read(file, line.getCommandSpec()));
+                return Path.of(args[i].substring("--config=".length()));
             }
         }
+        String named = environment.getOrDefault("LOCKSTEP_CONFIG", "");
+        return named.isBlank() ? null : Path.of(named);
     }
 
     private static int fail(CommandLine line, Exception failure, int exitCode) {
@@ -191,17 +162,29 @@ public final class Server implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        KvNode.Config checked = check();
-        KvNode running = KvNode.start(checked);
-        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(running), "shutdown"));
+        HostConfig host;
+        KvNode running;
+        try {
+            host = ((ServerConfig) spec.defaultValueProvider()).load();
+            InetSocketAddress redis = address("--bind", bind, "--redis-port", redisPort);
+            InetSocketAddress http =
+                    httpPort == null
+                            ? null
+                            : address("--http-bind", httpBind, "--http-port", httpPort);
+            running = KvNode.start(host, founders(host.peers()), redis, http);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
+        }
+        NodeId node = host.node();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, running), "shutdown"));
         log.info(
                 "{} of cluster {} takes Redis clients on {}:{}, data in {}",
                 node,
-                cluster,
+                host.cluster(),
                 bind,
                 running.redisPort(),
-                data);
-        if (checked.http() != null) {
+                host.directory());
+        if (httpPort != null) {
             log.info("{} answers HTTP on {}:{}", node, httpBind, running.httpPort());
         }
         if (exitsWithStdin) {
@@ -214,7 +197,7 @@ public final class Server implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    private void stop(KvNode running) {
+    private static void stop(NodeId node, KvNode running) {
         log.info("{} stops", node);
         try {
             running.close();
@@ -231,7 +214,7 @@ public final class Server implements Callable<Integer> {
         if (founders.isEmpty()) {
             return known;
         }
-        List<NodeId> named = founders.stream().map(NodeId::of).toList();
+        List<NodeId> named = founders.stream().map(String::trim).map(NodeId::of).toList();
         for (NodeId founder : named) {
             if (!known.contains(founder)) {
                 throw new IllegalArgumentException(
@@ -239,36 +222,6 @@ public final class Server implements Callable<Integer> {
             }
         }
         return named;
-    }
-
-    private KvNode.Config check() {
-        try {
-            NodeId self = NodeId.of(node);
-            List<PeerAddress> addresses = peers.stream().map(PeerAddress::parse).toList();
-            if (addresses.stream().noneMatch(peer -> peer.node().equals(self))) {
-                throw new IllegalArgumentException("--peers doesn't name this node, " + node);
-            }
-            InetSocketAddress redis = address("--bind", bind, "--redis-port", redisPort);
-            InetSocketAddress http =
-                    httpPort == null
-                            ? null
-                            : address("--http-bind", httpBind, "--http-port", httpPort);
-            RaftOptions options =
-                    disk.applyTo(KvNode.options(Duration.ofMillis(electionTimeoutMillis)));
-            return new KvNode.Config(
-                    new ClusterId(cluster),
-                    self,
-                    addresses,
-                    founders(addresses),
-                    disk.applyTo(FileStorage.in(data)),
-                    redis,
-                    http,
-                    tls.options(addresses),
-                    listedPeersOnly,
-                    options);
-        } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
-        }
     }
 
     private static InetSocketAddress address(

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,7 +21,7 @@ class ServerOptionsTest {
         assertRefuses(
                 2, "Missing required option", "--node=n1", "--peers=n1=127.0.0.1:1", "--data=x");
         assertRefuses(2, "Unknown option", with("--bogus=1"));
-        assertRefuses(2, "--peers doesn't name this node, n9", with("--node=n9"));
+        assertRefuses(2, "doesn't name this node, n9", with("--node=n9"));
         assertRefuses(2, "a peer is written as node=host:port", with("--peers=n1"));
         assertRefuses(2, "--redis-port must be 0 to 65535", with("--redis-port=70000"));
         assertRefuses(2, "Invalid value for option '--redis-port'", with("--redis-port=x"));
@@ -88,7 +89,7 @@ class ServerOptionsTest {
         assertRefuses(2, "Invalid value for option '--redis-port'", "--config", config.toString());
         assertRefuses(
                 2,
-                "--peers doesn't name this node, n9",
+                "doesn't name this node, n9",
                 "--config=" + config,
                 "--redis-port=1",
                 "--node=n9");
@@ -118,7 +119,7 @@ class ServerOptionsTest {
 
     private void assertRefuses(int exitCode, String message, String... args) {
         errors.getBuffer().setLength(0);
-        assertThat(Server.run(new PrintWriter(errors, true), args)).isEqualTo(exitCode);
+        assertThat(Server.run(new PrintWriter(errors, true), Map.of(), args)).isEqualTo(exitCode);
         assertThat(errors.toString()).startsWith("server: ").contains(message);
         assertThat(errors.toString().lines().count()).as(errors.toString()).isLessThanOrEqualTo(2);
     }

@@ -1,0 +1,100 @@
+package dev.lockstep.examples.kv;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** A command-line option that stands for a key of {@link HostConfig}. */
+record HostFlag(String name, String key, String label, String description) {
+    static final List<HostFlag> REQUIRED =
+            List.of(
+                    new HostFlag("--cluster", "cluster", "NAME", "The cluster's name. Required."),
+                    new HostFlag("--node", "node", "NAME", "This node's name. Required."),
+                    new HostFlag(
+                            "--peers",
+                            "peers",
+                            "NODE=HOST:PORT,...",
+                            "The nodes' addresses, including this one's. Required."),
+                    new HostFlag(
+                            "--data",
+                            "storage.directory",
+                            "DIR",
+                            "The data directory, created if missing. Required."));
+
+    private static final List<HostFlag> OPTIONAL =
+            List.of(
+                    new HostFlag(
+                            "--listed-peers-only",
+                            "transport.listed-peers-only",
+                            "",
+                            "Refuse nodes that are not in --peers."),
+                    new HostFlag(
+                            "--election-timeout",
+                            "election-timeout",
+                            "TIME",
+                            "Time without a leader before an election: 2s, or milliseconds (1000)."),
+                    new HostFlag(
+                            "--segment-bytes",
+                            "storage.segment-bytes",
+                            "SIZE",
+                            "The size of a log file (64MiB)."),
+                    new HostFlag(
+                            "--snapshot-bytes",
+                            "snapshot-bytes",
+                            "SIZE",
+                            "Log bytes applied between snapshots (64MiB)."),
+                    new HostFlag(
+                            "--snapshot-bytes-per-second",
+                            "storage.snapshot-bytes-per-second",
+                            "SIZE",
+                            "Rate limit for writing and fetching snapshots (0: none)."),
+                    new HostFlag(
+                            "--kept-log-bytes",
+                            "kept-log-bytes",
+                            "SIZE",
+                            "Log bytes kept before the latest snapshot (16MiB)."),
+                    new HostFlag(
+                            "--cache-bytes",
+                            "cache-bytes",
+                            "SIZE",
+                            "Log bytes cached in memory (16MiB)."),
+                    new HostFlag(
+                            "--tls-certificate",
+                            "tls.certificate",
+                            "FILE",
+                            "This node's certificate chain in PEM. Enables TLS between nodes."),
+                    new HostFlag("--tls-key", "tls.key", "FILE", "Its private key in PEM."),
+                    new HostFlag(
+                            "--tls-trusted",
+                            "tls.trusted",
+                            "FILE",
+                            "The trusted CA certificates in PEM."),
+                    new HostFlag(
+                            "--plaintext",
+                            "transport.plaintext",
+                            "",
+                            "Run without TLS on a trusted network. Not needed on loopback."));
+
+    static final List<HostFlag> ALL = Stream.concat(REQUIRED.stream(), OPTIONAL.stream()).toList();
+
+    OptionSpec toOption() {
+        OptionSpec.Builder option = OptionSpec.builder(name).description(description);
+        if (label.isEmpty()) {
+            return option.type(boolean.class).build();
+        }
+        return option.paramLabel(label)
+                .type(key.equals("peers") ? String[].class : String.class)
+                .build();
+    }
+
+    /** Converts the forms that the server accepts but the loader would reject as ambiguous. */
+    Object convert(String value) {
+        return switch (label) {
+            case "TIME" -> value.matches("[+-]?\\d+") ? value + "ms" : value;
+            case "DIR", "FILE" -> value.contains("-----BEGIN") ? value : Path.of(value);
+            case "" -> value.isEmpty() ? "false" : value;
+            default -> value;
+        };
+    }
+}

@@ -1,0 +1,167 @@
+package dev.lockstep.examples.kv;
+
+import dev.lockstep.raft.config.ConfigLoader;
+import dev.lockstep.raft.config.HostConfig;
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.IDefaultValueProvider;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/**
+ * Layers the config file, the environment and the command line. The server's own options become
+ * picocli defaults; everything else goes to the {@link ConfigLoader}.
+ */
+final class ServerConfig implements IDefaultValueProvider {
+    private static final Logger log = LoggerFactory.getLogger(ServerConfig.class);
+
+    private final CommandSpec command;
+    private final ConfigLoader loader =
+            HostConfig.loader()
+                    .map(Map.of("max-payload-bytes", KvServer.MAX_COMMAND_BYTES), "server default");
+    private final Map<String, String> defaults = new HashMap<>();
+    private final Set<HostFlag> given = new HashSet<>();
+
+    ServerConfig(CommandSpec command) {
+        this.command = command;
+    }
+
+    void addFile(Path file) throws IOException {
+        Properties properties = new Properties();
+        try {
+            properties.load(new StringReader(Files.readString(file).replaceFirst("^\\uFEFF", "")));
+        } catch (IOException | IllegalArgumentException e) {
+            throw new IOException("can't read " + file + " as UTF-8 properties: " + e, e);
+        }
+        Map<String, String> values = new TreeMap<>();
+        properties
+                .stringPropertyNames()
+                .forEach(key -> values.put(key, properties.getProperty(key)));
+        Map<String, String> others = takeOptions(values, file.toString());
+        others.keySet().forEach(key -> rejectMisspelledOption(key, file));
+        loader.map(others, file.toString());
+    }
+
+    /** Only warns about unknown variables: scripts around the server may use the prefix too. */
+    void addEnvironment(Map<String, String> environment) {
+        Map<String, String> values = new TreeMap<>(environment);
+        values.keySet().removeIf(name -> !name.toUpperCase(Locale.ROOT).startsWith("LOCKSTEP_"));
+        values.remove("LOCKSTEP_LOG_LEVEL"); // read by logback.xml
+        values.remove("LOCKSTEP_VERSION"); // common in container images, and not --version
+        // Kubernetes sets LOCKSTEP_REDIS_PORT=tcp://... for a service named lockstep-redis.
+        values.values().removeIf(value -> value.isBlank() || value.startsWith("tcp://"));
+        loader.environment(
+                takeOptions(values, "environment"), message -> log.warn("Ignoring {}", message));
+    }
+
+    /** Adds the parsed command line and returns the result. */
+    HostConfig load() {
+        for (HostFlag flag : HostFlag.ALL) {
+            OptionSpec option = command.commandLine().getParseResult().matchedOption(flag.name());
+            if (option != null) {
+                Object value = option.getValue();
+                add(
+                        flag,
+                        value instanceof String[] items
+                                ? String.join(",", items)
+                                : value.toString(),
+                        flag.name());
+            }
+        }
+        for (HostFlag flag : HostFlag.REQUIRED) {
+            if (!given.contains(flag)) {
+                throw new IllegalArgumentException(
+                        "Missing required option: '" + flag.name() + "'");
+            }
+        }
+        HostConfig config = loader.load();
+        if (config.options(KvNode.GROUP).maxPayloadBytes() < KvServer.MAX_COMMAND_BYTES) {
+            throw new IllegalArgumentException(
+                    "max-payload-bytes must be at least the server's largest command, "
+                            + KvServer.MAX_COMMAND_BYTES);
+        }
+        return config;
+    }
+
+    @Override
+    public @Nullable String defaultValue(ArgSpec argument) {
+        return argument instanceof OptionSpec option ? defaults.get(option.longestName()) : null;
+    }
+
+    /** Applies the entries that have a command-line option, and returns the others. */
+    private Map<String, String> takeOptions(Map<String, String> values, String source) {
+        Map<String, String> others = new TreeMap<>(values);
+        for (OptionSpec option : command.options()) {
+            String name = option.longestName();
+            HostFlag flag =
+                    HostFlag.ALL.stream()
+                            .filter(each -> each.name().equals(name))
+                            .findAny()
+                            .orElse(null);
+            List<String> spellings = List.of(fold(name), fold(flag == null ? name : flag.key()));
+            Map<String, String> found = new TreeMap<>(values);
+            found.keySet().removeIf(key -> !spellings.contains(fold(key)));
+            if (found.values().stream().map(String::trim).distinct().count() > 1) {
+                throw new IllegalArgumentException(
+                        found.keySet()
+                                + " ("
+                                + source
+                                + ") give one option different values; remove one");
+            }
+            found.forEach(
+                    (key, value) -> {
+                        others.remove(key);
+                        if (flag == null) {
+                            defaults.put(name, value.trim());
+                        } else {
+                            add(flag, value.trim(), key + " in " + source);
+                        }
+                    });
+        }
+        return others;
+    }
+
+    private void add(HostFlag flag, String value, String source) {
+        given.add(flag);
+        loader.map(Map.of(flag.key(), flag.convert(value)), source);
+    }
+
+    /** The loader can suggest only its own keys. */
+    private void rejectMisspelledOption(String key, Path file) {
+        Set<String> variants = deletions(fold(key));
+        for (OptionSpec option : command.options()) {
+            String name = option.longestName().substring(2);
+            if (deletions(fold(name)).stream().anyMatch(variants::contains)) {
+                throw new IllegalArgumentException(
+                        file + " has an unknown option: " + key + "; did you mean '" + name + "'?");
+            }
+        }
+    }
+
+    /** Two words that are one typo apart share an element of this set. */
+    private static Set<String> deletions(String word) {
+        Set<String> variants = new HashSet<>(Set.of(word));
+        for (int i = 0; i < word.length(); i++) {
+            variants.add(word.substring(0, i) + word.substring(i + 1));
+        }
+        return variants;
+    }
+
+    private static String fold(String key) {
+        return key.toLowerCase(Locale.ROOT).replaceAll("^lockstep[._-]|[._-]", "");
+    }
+}

@@ -1,0 +1,108 @@
+package dev.lockstep.examples.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.examples.kv.demo.RespClient;
+import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.config.HostConfig;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+
+@Timeout(60)
+class ServerConfigTest {
+    @TempDir private Path directory;
+    private CommandLine line;
+
+    private HostConfig load(String file, Map<String, String> environment, String... flags)
+            throws IOException {
+        Path config =
+                Files.writeString(
+                        directory.resolve("config"),
+                        "cluster=c\nnode=n1\npeers=n1=127.0.0.1:1\ndata=x\n" + file);
+        line = new CommandLine(new Server());
+        ServerConfig sources = Server.configure(line, environment, "--config=" + config);
+        line.parseArgs(flags);
+        return sources.load();
+    }
+
+    @Test
+    void flagsOverrideVariablesWhichOverrideTheFile() throws IOException {
+        HostConfig config =
+                load(
+                        "election-timeout=500\ncache-bytes=1\nkept-log-bytes=1\nmaxSessions=7\n"
+                                + "REDIS_PORT=9\nlisted-peers-only=true",
+                        Map.of(
+                                "LOCKSTEP_CACHE_BYTES",
+                                "2KiB",
+                                "LOCKSTEP_KEPT_LOG_BYTES",
+                                "2",
+                                "LOCKSTEP_REDIS_PORT",
+                                "tcp://10.0.0.1:6379",
+                                "LOCKSTEP_LOG_LEVEL",
+                                "warn"),
+                        "--kept-log-bytes=3",
+                        "--listed-peers-only=false",
+                        "--peers",
+                        "n1=127.0.0.1:1, n2=127.0.0.1:2",
+                        "--peers=n3=127.0.0.1:3");
+
+        assertThat(config.options())
+                .isEqualTo(
+                        KvNode.options(Duration.ofMillis(500))
+                                .with()
+                                .cacheBytes(2048)
+                                .keptLogBytes(3)
+                                .maxSessions(7)
+                                .build());
+        assertThat(config.peers()).hasSize(3);
+        assertThat(config.transportOptions().listedPeersOnly()).isFalse();
+        assertThat(line.getCommandSpec().findOption("--redis-port").<Integer>getValue())
+                .isEqualTo(9);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "storage.directory=y,different values",
+        "redis-prot=1,redis-port",
+        "lease-raeds=true,lease-reads",
+        "groups.kv.max-payload-bytes=1MiB,largest command"
+    })
+    void rejectsMistakesInTheFile(String entry, String message) {
+        assertThatThrownBy(() -> load(entry, Map.of())).hasMessageContaining(message);
+    }
+
+    @Test
+    void everyPathToAMountedVolumeFindsTheSameData() throws Exception {
+        Path volume = Files.createDirectories(directory.resolve("mnt/data/lost+found")).getParent();
+        Path link = Files.createSymbolicLink(directory.resolve("link"), volume);
+        InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
+        int starts = 0;
+        for (Path data : List.of(link.resolve("../data"), link, volume)) {
+            HostConfig config =
+                    load(
+                            "transport.bind-address=127.0.0.1:0\nsegment-bytes=64KiB",
+                            Map.of(),
+                            "--election-timeout=200ms",
+                            "--data=" + data);
+            try (KvNode node = KvNode.start(config, List.of(config.node()), anyPort, null);
+                    RespClient client =
+                            RespClient.connect(node.redisPort(), Duration.ofSeconds(30))) {
+                assertThat(client.call("INCR", "starts")).isEqualTo(Reply.of(++starts));
+            }
+        }
+        assertThat(directory.resolve("data")).doesNotExist();
+    }
+}
