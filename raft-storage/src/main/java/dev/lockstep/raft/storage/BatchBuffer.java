@@ -184,7 +184,7 @@ final class BatchBuffer {
     /** Memory for so many blocks, wherever in a unit of the file they begin. */
     private static ByteBuffer allocate(int count) {
         int bytes = (count * Blocks.BYTES + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES + UNIT_BYTES;
-        return ByteBuffer.allocateDirect(bytes + UNIT_BYTES).alignedSlice(UNIT_BYTES);
+        return Buffers.allocate(bytes);
     }
 
     private Blocks blocks() {

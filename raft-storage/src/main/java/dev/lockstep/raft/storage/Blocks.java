@@ -31,7 +31,7 @@ final class Blocks {
     /** What a mark begins with instead of a generation; zeros follow. */
     private static final long MARK = 0xffL << 56;
 
-    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(BYTES).asReadOnlyBuffer();
+    private static final ByteBuffer ZEROS = ByteBuffer.allocate(BYTES).asReadOnlyBuffer();
 
     /** What a block's bytes say of its past. */
     enum State {
@@ -70,8 +70,9 @@ final class Blocks {
         this.window = bytes.duplicate();
     }
 
+    /** Allocates blocks, in direct memory if its limit allows. */
     static Blocks direct(int count) {
-        return new Blocks(ByteBuffer.allocateDirect(count * BYTES));
+        return new Blocks(Buffers.allocate(count * BYTES));
     }
 
     /** How many blocks the buffer has room for. */

@@ -134,7 +134,7 @@ final class ChannelFile implements Disk.File {
         int end = source.limit();
         source.limit(source.position() + bytes);
         for (long at = position; source.hasRemaining(); ) {
-            at += writes.write(source, at);
+            at += StagingBuffers.write(writes, source, at);
         }
         source.limit(end);
     }
@@ -197,7 +197,7 @@ final class ChannelFile implements Disk.File {
             throws IOException {
         int start = target.position();
         while (target.hasRemaining()) {
-            if (channel.read(target, position + target.position() - start) < 0) {
+            if (StagingBuffers.read(channel, target, position + target.position() - start) < 0) {
                 break;
             }
         }

@@ -49,7 +49,7 @@ final class DirectChannel implements Closeable {
                 // Some file systems let it be opened and refuse it later, and a write must not be
                 // what finds that out.
                 int bytes = (int) unit;
-                channel.read(ByteBuffer.allocateDirect(2 * bytes).alignedSlice(bytes), 0);
+                StagingBuffers.read(channel, ByteBuffer.allocate(bytes), 0);
                 return new DirectChannel(channel, bytes);
             } catch (IOException e) {
                 channel.close();

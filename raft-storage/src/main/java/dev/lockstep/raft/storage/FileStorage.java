@@ -56,7 +56,10 @@ public final class FileStorage implements Storage {
      */
     public static FileStorage in(Path directory) {
         return new FileStorage(
-                () -> FileSystemDisk.in(directory),
+                () -> {
+                    StagingBuffers.reserve();
+                    return FileSystemDisk.in(directory);
+                },
                 new SecureRandom(),
                 Helpers.THREADS,
                 SEGMENT_BYTES,
@@ -146,6 +149,7 @@ public final class FileStorage implements Storage {
      * @throws StorageException {@code DIRECTORY_LOCKED}, {@code WRONG_DIRECTORY}, {@code
      *     INCOMPATIBLE_VERSION}, {@code DISK_FULL}, {@code LOG_CORRUPT} with file and offset, or
      *     {@code LOG_GAP} with the file; nothing was changed
+     * @throws java.io.InterruptedIOException if the thread is interrupted; its flag stays set
      */
     @Override
     public LogStore open(ClusterId cluster, NodeId node) throws IOException {
@@ -157,6 +161,18 @@ public final class FileStorage implements Storage {
      *     where a segment is missing that there was
      */
     LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
+        if (!helpers.equals(Helpers.THREADS)) {
+            return openInThisThread(cluster, node, cut);
+        }
+        try {
+            return OpeningThread.open(() -> openInThisThread(cluster, node, cut));
+        } catch (OutOfMemoryError e) {
+            throw new IOException("the host cannot start: " + MemoryShortage.describe(e), e);
+        }
+    }
+
+    private LogStore openInThisThread(ClusterId cluster, NodeId node, boolean cut)
+            throws IOException {
         LogBound bound = new LogBound(logBytes, segmentBytes);
         Disk disk = opener.open();
         Disk paced =

@@ -171,6 +171,13 @@ final class PeerMemory implements PeerBoots, Closeable {
     }
 
     private Fault failed(Throwable cause) {
+        OutOfMemoryError shortage = MemoryShortage.causeOf(cause);
+        if (shortage != null) {
+            return refusal(
+                    "could not be written: "
+                            + MemoryShortage.describe(shortage)
+                            + " if this recurs; it is tried again when a peer connects");
+        }
         return refusal(
                 "could not be written: "
                         + cause

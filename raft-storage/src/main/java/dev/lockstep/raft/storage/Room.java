@@ -37,7 +37,8 @@ final class Room {
     }
 
     private static boolean isFull(Path path, IOException e) {
-        String said = String.valueOf(e.getMessage());
+        // A file's name must not be mistaken for the reason.
+        String said = String.valueOf(e.getMessage()).replace(path.toString(), "");
         return WORDS.stream().anyMatch(said::contains) || isReadOnly(path);
     }
 
@@ -66,10 +67,17 @@ final class Room {
                         List.of(
                                 "No space left on device",
                                 "Disk quota exceeded",
+                                "Disc quota exceeded", // macOS
+                                "Quota exceeded", // musl
                                 "Read-only file system",
+                                "The disk is full", // Windows, as are the following
+                                "The media is write protected",
+                                "the storage quota was exceeded",
                                 "There is not enough space on the disk"));
         try (FileChannel full = FileChannel.open(Path.of("/dev/full"), StandardOpenOption.WRITE)) {
             full.write(ByteBuffer.allocate(1));
+        } catch (OutOfMemoryError e) {
+            // Only the translated text is missed.
         } catch (IOException | RuntimeException e) {
             String said = e.getMessage();
             if (Files.exists(Path.of("/dev/full")) && said != null && !said.contains("/dev/full")) {

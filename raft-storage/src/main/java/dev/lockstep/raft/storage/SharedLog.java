@@ -567,7 +567,7 @@ final class SharedLog implements LogStore {
             change.run();
         } catch (DiskFullException e) {
             throw e;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             Throwable first = poison == null ? e : poison; // one change may run within another
             poison = first;
             throw failed(first);
@@ -585,6 +585,12 @@ final class SharedLog implements LogStore {
     }
 
     private StorageException failed(Throwable cause) {
+        OutOfMemoryError shortage = MemoryShortage.causeOf(cause);
+        if (shortage != null) {
+            String message =
+                    "the log in " + disk + " has stopped: " + MemoryShortage.describe(shortage);
+            return new StorageException(new Fault(Fault.Code.STORAGE_FAILED, message), cause);
+        }
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,

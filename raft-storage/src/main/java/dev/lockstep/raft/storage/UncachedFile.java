@@ -29,7 +29,7 @@ final class UncachedFile implements Disk.File {
         this.channel = channel;
         this.unit = unit;
         int bytes = (int) Math.min(MOST_BYTES, (channel.size() + unit) / unit * unit);
-        this.chunk = ByteBuffer.allocateDirect(bytes + unit).alignedSlice(unit).slice(0, bytes);
+        this.chunk = Buffers.allocate(bytes);
         fill(0);
     }
 
@@ -77,7 +77,7 @@ final class UncachedFile implements Disk.File {
     private void fill(long position) throws IOException {
         from = position / unit * unit;
         chunk.clear();
-        int read = Math.max(0, channel.read(chunk, from));
+        int read = Math.max(0, StagingBuffers.read(channel, chunk, from));
         chunk.position(0).limit(read);
     }
 
