@@ -12,7 +12,6 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLException;
@@ -46,7 +45,6 @@ final class Tls {
     private final SslProvider provider;
     private final HostIdentity self;
     private final ReentrantLock reading = new ReentrantLock();
-    private List<String> seen; // guarded by reading
     private Instant warned = Instant.MIN; // guarded by reading
     private volatile Credentials current;
 
@@ -58,11 +56,10 @@ final class Tls {
      */
     Tls(TlsOptions options, SslProvider provider, HostIdentity self) throws IOException {
         this.options = options;
-        // BoringSSL takes no choice among the suites of TLS 1.3: it would offer them all.
-        this.provider = options.ciphers().isEmpty() ? provider : SslProvider.JDK;
+        this.provider = provider;
         this.self = self;
-        seen = Credentials.read(options);
-        current = Credentials.of(seen, options, this.provider, self);
+        current = credentials(KeyMaterial.read(options));
+        warnOfRefusal(current.material());
         warnOfEnd();
     }
 
@@ -72,18 +69,18 @@ final class Tls {
             return; // the last look still waits
         }
         try {
-            List<String> texts = Credentials.read(options);
-            if (!texts.equals(seen)) {
-                take(texts);
+            KeyMaterial next = KeyMaterial.read(options);
+            if (!next.equals(current.material())) {
+                take(next);
             }
-            warnOfEnd();
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) {
             LOG.error(
                     "{}: keeps its certificate, valid until {}, since the new files can't be used: {}",
                     self.node(),
                     expiry(),
                     e.getMessage());
         } finally {
+            warnOfEnd();
             reading.unlock();
         }
     }
@@ -92,31 +89,72 @@ final class Tls {
     void reload() throws IOException {
         reading.lock();
         try {
-            take(Credentials.read(options));
+            take(KeyMaterial.read(options));
         } finally {
             reading.unlock();
         }
     }
 
-    private void take(List<String> texts) throws IOException {
-        Credentials next = Credentials.of(texts, options, provider, self);
+    private void take(KeyMaterial next) throws IOException {
+        Credentials credentials = credentials(next);
         Instant now = Instant.now();
-        Instant end = next.end();
-        if (end.isBefore(now)) {
-            throw new IOException(
-                    options.certificate()
-                            + " can't be used: it, or an intermediate one in it, expired on "
-                            + end);
+        if (next.notAfter().isBefore(now)) {
+            throw unusable("it, or an intermediate one in it, expired on " + next.notAfter());
         }
-        if (next.begin().isAfter(now)) {
+        if (next.notBefore().isAfter(now)) {
             throw new IOException(
-                    options.certificate()
+                    KeyMaterial.certificateSource(options)
                             + " can't be used yet: it isn't valid before "
-                            + next.begin());
+                            + next.notBefore());
         }
-        current = next;
-        seen = texts; // only now, so that what can't be used yet is tried again
-        LOG.info("{}: new connections use the certificate valid until {}", self.node(), end);
+        KeyMaterial previous = current.material();
+        String refusal = new ReloadCheck(options, provider).refusal(previous, next);
+        if (refusal != null) {
+            throw unusable("peers would refuse it: " + refusal);
+        }
+        current = credentials;
+        LOG.info("{}: new connections use the certificate valid until {}", self.node(), expiry());
+        warnOfRefusal(next);
+        if (next.isAnchored()
+                && !new KeyMaterial(next.key(), next.chain(), previous.trusted()).isAnchored()) {
+            LOG.warn(
+                    "{}: the CA of its certificate is newly trusted. Peers refuse new connections"
+                            + " until they trust it too",
+                    self.node());
+        }
+    }
+
+    private Credentials credentials(KeyMaterial material) throws IOException {
+        if (!options.naming().isOf(material.leaf(), self.cluster(), self.node())) {
+            throw unusable(
+                    "its names are "
+                            + CertificateNaming.names(material.leaf())
+                            + ", and none of them is that of node "
+                            + self.node()
+                            + " of cluster "
+                            + self.cluster());
+        }
+        return Credentials.of(material, material.trusted(), options, provider);
+    }
+
+    private IOException unusable(String reason) {
+        return new IOException(
+                KeyMaterial.certificateSource(options) + " can't be used: " + reason);
+    }
+
+    /** Only warns, because peers may trust other CAs than this host does. */
+    private void warnOfRefusal(KeyMaterial material) {
+        String problem = ReloadCheck.usageProblem(material);
+        if (problem == null && !material.isAnchored()) {
+            problem = ReloadCheck.pathProblem(material, material.trusted());
+        }
+        if (problem != null) {
+            LOG.warn(
+                    "{}: peers may refuse the certificate in {}: {}",
+                    self.node(),
+                    KeyMaterial.certificateSource(options),
+                    problem);
+        }
     }
 
     private void warnOfEnd() {
@@ -127,14 +165,14 @@ final class Tls {
                     "{}: the certificate in {} is valid until {}. No new connection is possible after that, until there is"
                             + " another one",
                     self.node(),
-                    options.certificate(),
+                    KeyMaterial.certificateSource(options),
                     expiry());
         }
     }
 
     /** When this host's certificate ends, or the first of those that vouch for it. */
     Instant expiry() {
-        return current.end();
+        return current.material().notAfter();
     }
 
     Duration reloadInterval() {

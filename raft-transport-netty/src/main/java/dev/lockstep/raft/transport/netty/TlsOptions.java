@@ -1,23 +1,30 @@
 package dev.lockstep.raft.transport.netty;
 
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
- * What a host proves itself with, and whom it trusts. All files are PEM, and are read again while
- * the host runs: new ones serve new connections, and one that can't be used changes nothing.
+ * A host's certificate and key, and the certificate authorities (CAs) that it trusts. Start with
+ * {@link #of(Path, Path, Path)} for PEM files, {@link #pkcs12} or {@link #ofKeyStore}. All sources
+ * are reloaded while the host runs; an unusable update changes nothing.
  *
- * @param certificate this host's certificate, followed by the intermediate ones up to a trusted
- *     authority
- * @param privateKey its key, in PKCS#8 without a password ({@code BEGIN PRIVATE KEY})
- * @param trusted the authorities that issue the hosts' certificates, one or more
- * @param protocols what may be spoken, by the names of the JDK
- * @param ciphers the cipher suites, by the names of the JDK, the preferred ones first; empty for
- *     those that the JDK or OpenSSL holds for good. With a choice it is always the JDK that does
- *     TLS
- * @param reloadInterval how often the files are looked at
+ * @param certificate the file with this host's certificate and its intermediates, in any order; the
+ *     empty path for a {@link KeyStore} object
+ * @param privateKey the file with the key, which may be the certificate file; the empty path for a
+ *     {@code KeyStore} object. A PEM key is unencrypted PKCS#8, PKCS#1 or SEC1
+ * @param trusted the file with the trusted CAs; the empty path for a {@code KeyStore} object
+ * @param protocols the enabled protocols, by their JDK names
+ * @param ciphers the cipher suites by their JDK names, preferred first; empty for the provider's
+ *     defaults. Naming any selects the JDK's TLS provider
+ * @param reloadInterval the time between checks for new certificates
  * @param naming how a certificate names a node
+ * @param keyStore how to open the key store; null if the certificate and key are PEM
+ * @param trustStore how to open the trust store; null if the CAs are PEM
  */
 public record TlsOptions(
         Path certificate,
@@ -26,7 +33,11 @@ public record TlsOptions(
         List<String> protocols,
         List<String> ciphers,
         Duration reloadInterval,
-        CertificateNaming naming) {
+        CertificateNaming naming,
+        @Nullable Store keyStore,
+        @Nullable Store trustStore) {
+    private static final Path NO_FILE = Path.of("");
+
     public TlsOptions {
         protocols = List.copyOf(protocols);
         ciphers = List.copyOf(ciphers);
@@ -39,7 +50,31 @@ public record TlsOptions(
         }
     }
 
-    /** TLS 1.3, files looked at every 30 s, nodes named by subject alternative names. */
+    /** Creates options for PEM files. */
+    public TlsOptions(
+            Path certificate,
+            Path privateKey,
+            Path trusted,
+            List<String> protocols,
+            List<String> ciphers,
+            Duration reloadInterval,
+            CertificateNaming naming) {
+        this(
+                certificate,
+                privateKey,
+                trusted,
+                protocols,
+                ciphers,
+                reloadInterval,
+                naming,
+                null,
+                null);
+    }
+
+    /**
+     * Uses PEM files. Every factory defaults to TLS 1.3, a reload every 30 s and {@link
+     * CertificateNaming#ALTERNATIVE_NAMES}.
+     */
     public static TlsOptions of(Path certificate, Path privateKey, Path trusted) {
         return new TlsOptions(
                 certificate,
@@ -51,29 +86,144 @@ public record TlsOptions(
                 CertificateNaming.ALTERNATIVE_NAMES);
     }
 
+    /** Uses one PEM file for the key and the certificate chain, and another for the CAs. */
+    public static TlsOptions of(Path keyAndChain, Path trusted) {
+        return of(keyAndChain, keyAndChain, trusted);
+    }
+
+    /**
+     * Uses a PKCS#12 (or JKS) file. Unless {@link #withTrusted} or {@code withTrustStore} names
+     * other CAs, the host trusts the file's trusted certificate entries or, if it has none, the CA
+     * at the top of the key's chain.
+     *
+     * @param password the password of the file and its key, empty if there is none; copied
+     */
+    public static TlsOptions pkcs12(Path file, char[] password) {
+        Store store = new Store(null, password, null);
+        return of(file, file).withSources(store, file, store);
+    }
+
+    /**
+     * Uses a loaded key store, with the same default trust as {@link #pkcs12}. Each reload reads
+     * its entries again, on a transport thread, while synchronized on {@code keys}.
+     *
+     * @param keyPassword the password of the key entry; copied
+     */
+    public static TlsOptions ofKeyStore(KeyStore keys, char[] keyPassword) {
+        Store store = new Store(Objects.requireNonNull(keys, "keys"), keyPassword, null);
+        return of(NO_FILE, NO_FILE).withSources(store, NO_FILE, store);
+    }
+
+    /**
+     * Selects the key in a key store that has several.
+     *
+     * @throws IllegalArgumentException if the key comes from a PEM file
+     */
+    public TlsOptions withKeyAlias(String alias) {
+        if (keyStore == null) {
+            throw new IllegalArgumentException(
+                    "A key alias needs a key store, but the key is the PEM file " + privateKey);
+        }
+        return withSources(
+                new Store(keyStore.loaded, keyStore.password, alias), trusted, trustStore);
+    }
+
+    /** Trusts only the CAs in a PEM file. */
+    public TlsOptions withTrusted(Path pemFile) {
+        return withSources(keyStore, pemFile, null);
+    }
+
+    /**
+     * Trusts only the trusted certificate entries of a PKCS#12 (or JKS) file.
+     *
+     * @param password the password of the file, empty if there is none; copied
+     */
+    public TlsOptions withTrustStore(Path file, char[] password) {
+        return withSources(keyStore, file, new Store(null, password, null));
+    }
+
+    /** Trusts only the trusted certificate entries of a loaded key store. */
+    public TlsOptions withTrustStore(KeyStore authorities) {
+        Objects.requireNonNull(authorities, "authorities");
+        return withSources(keyStore, NO_FILE, new Store(authorities, new char[0], null));
+    }
+
     public TlsOptions withProtocols(String... names) {
-        return new TlsOptions(
-                certificate, privateKey, trusted, List.of(names), ciphers, reloadInterval, naming);
+        return withSettings(List.of(names), ciphers, reloadInterval, naming);
     }
 
     public TlsOptions withCiphers(String... suites) {
+        return withSettings(protocols, List.of(suites), reloadInterval, naming);
+    }
+
+    public TlsOptions withReloadInterval(Duration interval) {
+        return withSettings(protocols, ciphers, interval, naming);
+    }
+
+    public TlsOptions withNaming(CertificateNaming rule) {
+        return withSettings(protocols, ciphers, reloadInterval, rule);
+    }
+
+    private TlsOptions withSources(@Nullable Store keys, Path trustFile, @Nullable Store trust) {
+        return new TlsOptions(
+                certificate,
+                privateKey,
+                trustFile,
+                protocols,
+                ciphers,
+                reloadInterval,
+                naming,
+                keys,
+                trust);
+    }
+
+    private TlsOptions withSettings(
+            List<String> names, List<String> suites, Duration interval, CertificateNaming rule) {
         return new TlsOptions(
                 certificate,
                 privateKey,
                 trusted,
-                protocols,
-                List.of(suites),
-                reloadInterval,
-                naming);
+                names,
+                suites,
+                interval,
+                rule,
+                keyStore,
+                trustStore);
     }
 
-    public TlsOptions withReloadInterval(Duration interval) {
-        return new TlsOptions(
-                certificate, privateKey, trusted, protocols, ciphers, interval, naming);
-    }
+    /** Access to a key store. Opaque, so that printing the options never reveals a password. */
+    public static final class Store {
+        /** Null for a store in a file. */
+        final @Nullable KeyStore loaded;
 
-    public TlsOptions withNaming(CertificateNaming rule) {
-        return new TlsOptions(
-                certificate, privateKey, trusted, protocols, ciphers, reloadInterval, rule);
+        final char[] password;
+        final @Nullable String alias;
+
+        private Store(@Nullable KeyStore loaded, char[] password, @Nullable String alias) {
+            this.loaded = loaded;
+            this.password =
+                    Objects.requireNonNull(password, "password (use an empty array for none)")
+                            .clone();
+            this.alias = alias;
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            return other instanceof Store that
+                    && Objects.equals(loaded, that.loaded)
+                    && Arrays.equals(password, that.password)
+                    && Objects.equals(alias, that.alias);
+        }
+
+        @Override
+        public int hashCode() {
+            return Objects.hash(loaded, alias);
+        }
+
+        @Override
+        public String toString() {
+            return (loaded == null ? "PKCS#12" : "KeyStore")
+                    + (alias == null ? "" : " alias " + alias);
+        }
     }
 }

@@ -240,11 +240,15 @@ class TlsTest extends LeakChecked {
                 .as("whatever the file says of a trusted one, of 60 days")
                 .isAfter(inTenWeeks);
 
-        TestAuthority between =
-                new TestAuthority(folder.resolve("between"), "authority of the cluster");
-        Files.writeString(options.certificate(), own + Files.readString(between.certificate()));
+        TestCertificate root = TestCertificate.root("root", "EC");
+        TestCertificate between = root.intermediate(20);
+        TestCertificate leaf = between.issue("n1", "EC");
+        Files.writeString(options.trusted(), root.pem());
+        Files.writeString(options.privateKey(), leaf.keyPem());
+        Files.writeString(options.certificate(), leaf.pem() + between.pem());
         n1.transport.reloadCertificates();
-        assertThat(n1.transport.certificateExpiry()).isBefore(inTenWeeks);
+        assertThat(n1.transport.certificateExpiry())
+                .isEqualTo(between.certificate().getNotAfter().toInstant());
     }
 
     @Test
