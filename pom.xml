@@ -93,7 +93,20 @@
         <!-- True where the environment says CI=true; tests read the system property of the same name. -->
         <lockstep.ci>false</lockstep.ci>
         <!-- JVMs that run test classes at the same time. Many tests wait more than they work. -->
-        <lockstep.forks>2</lockstep.forks>
+        <lockstep.forks>3</lockstep.forks>
+        <!-- True with -Plong; tests read the system property of the same name. -->
+        <lockstep.long>false</lockstep.long>
+        <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
+        <excludedGroups>slow,long</excludedGroups>
+        <!-- Most test JVMs end before the optimizing compiler has paid for itself. -->
+        <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+        <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
+        <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+        <surefire.printSummary>false</surefire.printSummary>
+        <failsafe.printSummary>false</failsafe.printSummary>
+        <!-- Failsafe does not read skipTests. -->
+        <skipTests>false</skipTests>
+        <skipITs>${skipTests}</skipITs>
     </properties>
 
     <dependencyManagement>
@@ -329,6 +342,7 @@
                         <trimStackTrace>false</trimStackTrace>
                         <systemPropertyVariables>
                             <lockstep.ci>${lockstep.ci}</lockstep.ci>
+                            <lockstep.long>${lockstep.long}</lockstep.long>
                             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
                         </systemPropertyVariables>
                     </configuration>
@@ -345,6 +359,7 @@
                         <trimStackTrace>false</trimStackTrace>
                         <systemPropertyVariables>
                             <lockstep.ci>${lockstep.ci}</lockstep.ci>
+                            <lockstep.long>${lockstep.long}</lockstep.long>
                             <logback.configurationFile>${maven.multiModuleProjectDirectory}/.mvn/logback-test.xml</logback.configurationFile>
                         </systemPropertyVariables>
                     </configuration>
@@ -473,11 +488,12 @@
 
     <profiles>
         <profile>
-            <!-- The bug and null checks, unless -Dquick asks for the fast loop. -->
+            <!-- Error Prone and NullAway, with CI=true or -Pchecks. They run inside Maven: see .mvn/jvm.config. -->
             <id>checks</id>
             <activation>
                 <property>
-                    <name>!quick</name>
+                    <name>env.CI</name>
+                    <value>true</value>
                 </property>
             </activation>
             <build>
@@ -487,9 +503,6 @@
                             <groupId>org.apache.maven.plugins</groupId>
                             <artifactId>maven-compiler-plugin</artifactId>
                             <configuration>
-                                <!-- Error Prone reads javac's insides, which a JVM opens only at its start. -->
-                                <fork>true</fork>
-                                <executable>${java.home}/bin/javac</executable>
                                 <annotationProcessorPaths>
                                     <path>
                                         <groupId>com.google.errorprone</groupId>
@@ -503,19 +516,6 @@
                                     </path>
                                 </annotationProcessorPaths>
                                 <compilerArgs combine.children="append">
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                                    <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                                    <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-                                    <!-- Seconds of javac don't pay for a better compiler of javac itself, nor for threads that collect its garbage. -->
-                                    <arg>-J-XX:TieredStopAtLevel=1</arg>
-                                    <arg>-J-XX:+UseSerialGC</arg>
                                     <arg>-XDcompilePolicy=simple</arg>
                                     <arg>--should-stop=ifError=FLOW</arg>
                                 </compilerArgs>
@@ -571,6 +571,9 @@
             </activation>
             <properties>
                 <enforcer.skip>true</enforcer.skip>
+                <!-- Replaces the Error Prone argument when CI=true; javac accepts no empty one. -->
+                <errorprone.main>-g</errorprone.main>
+                <errorprone.test>-g</errorprone.test>
                 <maven.javadoc.skip>true</maven.javadoc.skip>
                 <spotless.check.skip>true</spotless.check.skip>
             </properties>
@@ -630,6 +633,44 @@
             </modules>
             <properties>
                 <lockstep.ci>true</lockstep.ci>
+                <excludedGroups>long</excludedGroups>
+            </properties>
+        </profile>
+        <profile>
+            <!-- Every test, with the most seeds and rounds. -->
+            <id>long</id>
+            <modules>
+                <module>compatibility</module>
+            </modules>
+            <properties>
+                <lockstep.ci>true</lockstep.ci>
+                <lockstep.long>true</lockstep.long>
+                <excludedGroups/>
+                <argLine>-XX:+UseSerialGC</argLine>
+            </properties>
+        </profile>
+        <profile>
+            <!-- A test named with -Dtest runs whatever its tag. -->
+            <id>named-test</id>
+            <activation>
+                <property>
+                    <name>test</name>
+                </property>
+            </activation>
+            <properties>
+                <excludedGroups/>
+            </properties>
+        </profile>
+        <profile>
+            <!-- A test named with -Dit.test runs whatever its tag. -->
+            <id>named-integration-test</id>
+            <activation>
+                <property>
+                    <name>it.test</name>
+                </property>
+            </activation>
+            <properties>
+                <excludedGroups/>
             </properties>
         </profile>
     </profiles>

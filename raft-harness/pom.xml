@@ -20,7 +20,7 @@
         <maven.javadoc.skip>true</maven.javadoc.skip>
         <maven.source.skip>true</maven.source.skip>
         <!-- Whole clusters of processes, which have deadlines to keep. -->
-        <lockstep.forks>1</lockstep.forks>
+        <lockstep.forks>2</lockstep.forks>
     </properties>
 
     <dependencies>
@@ -46,42 +46,4 @@
             <scope>runtime</scope>
         </dependency>
     </dependencies>
-
-    <profiles>
-        <profile>
-            <!-- A smaller share where no CI is: -Dit.test=NAME runs any of them. -->
-            <id>smaller-share</id>
-            <activation>
-                <property>
-                    <name>!env.CI</name>
-                </property>
-            </activation>
-            <properties>
-                <lockstep.forks>2</lockstep.forks>
-            </properties>
-            <build>
-                <plugins>
-                    <plugin>
-                        <groupId>org.apache.maven.plugins</groupId>
-                        <artifactId>maven-failsafe-plugin</artifactId>
-                        <configuration>
-                            <excludes>
-                                <exclude>**/DamagedFilesIT.java</exclude>
-                                <exclude>**/DamagedNodeIT.java</exclude>
-                                <exclude>**/FailingDiskIT.java</exclude>
-                                <exclude>**/FullDiskIT.java</exclude>
-                                <exclude>**/FullMajorityIT.java</exclude>
-                                <exclude>**/GrowingDiskIT.java</exclude>
-                                <exclude>**/PausedFollowersIT.java</exclude>
-                                <exclude>**/SmallDiskIT.java</exclude>
-                                <exclude>**/UnreadableDiskIT.java</exclude>
-                                <exclude>**/UnreadableStartIT.java</exclude>
-                                <exclude>**/WipedNodeIT.java</exclude>
-                            </excludes>
-                        </configuration>
-                    </plugin>
-                </plugins>
-            </build>
-        </profile>
-    </profiles>
 </project>

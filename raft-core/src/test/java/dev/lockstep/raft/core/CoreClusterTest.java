@@ -3,14 +3,16 @@ package dev.lockstep.raft.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Whole clusters of pure cores in random, hostile worlds. A failure names its seed; {@code
  * -Dlockstep.seed=…} runs that one alone.
  */
+@Tag("slow")
 class CoreClusterTest {
-    private static final boolean CI = Boolean.getBoolean("lockstep.ci");
+    private static final boolean LONG = Boolean.getBoolean("lockstep.long");
     private static final int STEPS = 2_500;
 
     private long changesDone;
@@ -35,20 +37,20 @@ class CoreClusterTest {
 
     @Test
     void threeServersKeepTheirPromises() {
-        runSeeds(3, CI ? 900 : 400);
+        runSeeds(3, LONG ? 900 : 400);
     }
 
     @Test
     void fiveServersKeepTheirPromises() {
-        runSeeds(5, CI ? 350 : 150);
+        runSeeds(5, LONG ? 350 : 150);
     }
 
     @Test
     void membersComeAndGoAndEveryPromiseIsKept() {
-        for (long seed = first(); seed <= last(CI ? 900 : 500); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 900 : 500); seed++) {
             run(seed, 3, 2);
         }
-        for (long seed = first(); seed <= last(CI ? 270 : 100); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 270 : 100); seed++) {
             run(seed, 1, 4);
         }
         System.out.println(
@@ -77,7 +79,7 @@ class CoreClusterTest {
     /** Nobody else has founded it, but others hold it. */
     @Test
     void aSoleFounderThatLosesItsDirectoryFoundsNothingAnew() {
-        for (long seed = first(); seed <= last(CI ? 300 : 100); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 300 : 100); seed++) {
             CoreCluster cluster = new CoreCluster(seed, 1, 3);
             cluster.wipesFounder = true;
             run(seed, cluster);
@@ -88,13 +90,13 @@ class CoreClusterTest {
 
     @Test
     void withAWitnessEveryPromiseIsKept() {
-        for (long seed = first(); seed <= last(CI ? 750 : 500); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 750 : 500); seed++) {
             run(seed, new CoreCluster(seed, 3, 0, List.of(1 + (int) seed % 3)));
         }
-        for (long seed = first(); seed <= last(CI ? 300 : 200); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 300 : 200); seed++) {
             run(seed, new CoreCluster(seed, 5, 0, seed % 2 == 0 ? List.of(5) : List.of(2, 4)));
         }
-        for (long seed = first(); seed <= last(CI ? 750 : 500); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 750 : 500); seed++) {
             run(seed, new CoreCluster(seed, 3, 3, List.of(3, 5)));
         }
         System.out.println(
@@ -122,7 +124,7 @@ class CoreClusterTest {
     @Test
     void whereSnapshotsRotEveryPromiseIsKeptAndEveryStateComesBack() {
         long lost = 0;
-        for (long seed = first(); seed <= last(CI ? 900 : 600); seed++) {
+        for (long seed = first(); seed <= last(LONG ? 900 : 600); seed++) {
             List<Integer> witnesses = seed % 4 == 0 ? List.of(3) : List.of();
             CoreCluster cluster = new CoreCluster(seed, seed % 3 == 0 ? 5 : 3, 0, witnesses);
             cluster.snapshotsRot = true;

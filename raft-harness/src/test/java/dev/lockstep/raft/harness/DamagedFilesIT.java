@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,10 +29,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dlockstep.seed=S} where.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS) // each wait has a bound of its own
+@Tag("slow")
 class DamagedFilesIT {
     private static final long SEED = Long.getLong("lockstep.seed", 1);
     private static final int DAMAGES =
-            Integer.getInteger("lockstep.damages", Boolean.getBoolean("lockstep.ci") ? 10 : 3);
+            Integer.getInteger("lockstep.damages", Boolean.getBoolean("lockstep.long") ? 10 : 3);
     private static final long WRITES = 50;
 
     /** A state that can't be restored stops its replica until the next start. */

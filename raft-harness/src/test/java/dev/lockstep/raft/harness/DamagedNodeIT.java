@@ -11,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node whose files are damaged while it is down. */
+@Tag("slow")
 class DamagedNodeIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 

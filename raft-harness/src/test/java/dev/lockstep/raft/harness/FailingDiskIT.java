@@ -9,6 +9,7 @@ import dev.lockstep.raft.harness.process.Strace;
 import dev.lockstep.raft.harness.workload.Load;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The leader's disk fails or hangs, as far as the system calls of a real process tell. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
+@Tag("slow")
 class FailingDiskIT {
     private static final long WRITES = 50;
 

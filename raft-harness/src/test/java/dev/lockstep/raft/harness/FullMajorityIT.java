@@ -12,12 +12,14 @@ import dev.lockstep.raft.harness.workload.WriteHistory;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two servers of three share a file system that really is full. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class FullMajorityIT {
     private static final long WRITES = 50;
 

@@ -24,12 +24,14 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Followers that stand still, and then are all that is left. */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class PausedFollowersIT {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
     private static final long WRITES = 50;

@@ -10,12 +10,14 @@ import dev.lockstep.raft.harness.workload.Load;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A disk that doesn't read one of a directory's files when its node starts, and then does. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class UnreadableStartIT {
     private static final long WRITES = 50;
     private static final String READS = "pread64";

@@ -2,11 +2,13 @@ package dev.lockstep.raft.harness;
 
 import dev.lockstep.raft.harness.process.ServerNode;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class WipedNodeIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 

@@ -13,12 +13,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The power goes at each change of the disk that a workload makes, and then again at each that
  * reopening makes.
  */
+@Tag("slow")
 class CrashPointTest {
     private static final long SEED = 20260101;
     private static final int RANDOM_SURVIVALS = 6;

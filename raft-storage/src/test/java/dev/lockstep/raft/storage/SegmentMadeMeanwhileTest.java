@@ -11,12 +11,14 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The next segment is made by a thread of its own, and the log is synced between any two operations
  * of that. On the disks of other tests it is made at once, so that no crash falls in between.
  */
+@Tag("slow")
 class SegmentMadeMeanwhileTest {
     private static final long SEED = 20270104;
     private static final int SURVIVALS = 5;

@@ -28,12 +28,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The power goes at each change of the disk while snapshots are published, logs cut, segments freed
  * and used again, entries written forward, and a fetched snapshot takes the place of a log.
  */
+@Tag("slow")
 class SnapshotCrashTest {
     private static final long SEED = 20260202;
     private static final int SURVIVALS = 6;

@@ -9,6 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -28,6 +29,7 @@ class RaftSimulationTest {
 
     /** The share of every build; prints what was reached, and fails if anything never was. */
     @Test
+    @Tag("slow")
     void keepsEveryPromiseAndReachesEverything() {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         String[] arguments = {"--seeds", Integer.toString(SEEDS)};

@@ -23,15 +23,17 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.slf4j.LoggerFactory;
 
 /**
  * Load while hosts die, come back and are cut off, with each buffer of Netty's followed. What is in
  * memory after a collection must not grow. {@code -Dlockstep.soak=600} lets it run for ten minutes.
  */
+@Tag("slow")
 class SoakTest {
     private static final int SECONDS =
-            Integer.getInteger("lockstep.soak", Boolean.getBoolean("lockstep.ci") ? 30 : 10);
+            Integer.getInteger("lockstep.soak", Boolean.getBoolean("lockstep.long") ? 30 : 10);
     private static final int LOOKS = 10;
     private static final int IN_FLIGHT = 64;
     private static final long MIB = 1 << 20;

@@ -23,6 +23,7 @@ import java.util.stream.Stream;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordedEvent;
 import jdk.jfr.consumer.RecordingFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Java that shows most runs the test, in a process of its own if the build runs on another one.
  */
 @Timeout(180)
+@Tag("slow")
 class VirtualThreadsIT {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
     private static final int CLIENTS = 2000;

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -27,10 +28,12 @@ import org.junit.jupiter.params.provider.MethodSource;
  * more by {@code raft-testkit/fuzz}. A finding is printed with the bytes that lead to it, in base
  * 64; those belong into {@link FuzzRegressionTest}.
  */
+@Tag("slow")
 class FuzzIT {
     /** For each; 0 for as long as {@link #LEAST_LOG_RUNS} and {@link #LEAST_RUNS} take. */
     private static final int SECONDS =
-            Integer.getInteger("lockstep.fuzz.seconds", Boolean.getBoolean("lockstep.ci") ? 10 : 0);
+            Integer.getInteger(
+                    "lockstep.fuzz.seconds", Boolean.getBoolean("lockstep.long") ? 10 : 0);
 
     /** Each of them opens a whole directory. */
     private static final int LEAST_LOG_RUNS = 1_000;

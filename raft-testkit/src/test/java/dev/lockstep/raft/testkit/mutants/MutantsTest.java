@@ -5,24 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The mutants' share of every build: all are still what they claim to be, and one, another each
- * day, is hunted. {@code raft-testkit/mutants} hunts all.
- */
+/** Keeps the mutants in step with the sources. {@code raft-testkit/mutants} runs all of them. */
 class MutantsTest {
-    private static final boolean CI = Boolean.getBoolean("lockstep.ci");
-
-    /** Of so many mutants one is compiled, another each day. */
-    private static final int COMPILED = CI ? 1 : 4;
-
     private static final long SEEDS_CPU_SECONDS = 120;
 
     private final Path root = Path.of("").toAbsolutePath().getParent();
@@ -39,30 +30,32 @@ class MutantsTest {
     }
 
     @Test
-    void everyMutantFindsItsPlaceAndCompiles(@TempDir Path folder) throws Exception {
+    void everyMutantApplies() throws Exception {
+        assertThat(mutants())
+                .isNotEmpty()
+                .allSatisfy(mutant -> assertThat(mutant.applyTo(root)).isNotEmpty());
+    }
+
+    @Test
+    @Tag("slow")
+    void everyMutantCompiles(@TempDir Path folder) throws Exception {
         List<String> broken = new ArrayList<>();
-        long number = LocalDate.now(ZoneOffset.UTC).toEpochDay();
         try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
             for (Mutant mutant : mutants()) {
                 try {
-                    if (number++ % COMPILED == 0) {
-                        compiler.compileChanged(mutant, folder.resolve(mutant.id()));
-                    } else {
-                        assertThat(mutant.applyTo(root)).isNotEmpty();
-                    }
+                    compiler.compileChanged(mutant, folder.resolve(mutant.id()));
                 } catch (IllegalArgumentException e) {
                     broken.add(e.getMessage());
                 }
             }
         }
-        assertThat(broken)
-                .as("mutants to be written anew for the sources as they are now")
-                .isEmpty();
+        assertThat(broken).as("mutants that no longer compile").isEmpty();
     }
 
     @Test
-    void theMutantOfTheDayIsCaught(@TempDir Path folder) throws Exception {
-        long seed = Long.getLong("lockstep.seed", LocalDate.now(ZoneOffset.UTC).toEpochDay());
+    @Tag("slow")
+    void aMutantChosenBySeedIsCaught(@TempDir Path folder) throws Exception {
+        long seed = Long.getLong("lockstep.seed", 1);
         System.out.println("mutant of -Dlockstep.seed=" + seed);
         List<Mutant> all = mutants().stream().filter(MutantsTest::isOfProtocol).toList();
         Hunter hunter =
