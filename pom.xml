@@ -102,8 +102,6 @@
         <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
         <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-        <surefire.printSummary>false</surefire.printSummary>
-        <failsafe.printSummary>false</failsafe.printSummary>
         <!-- Failsafe does not read skipTests. -->
         <skipTests>false</skipTests>
         <skipITs>${skipTests}</skipITs>
@@ -340,6 +338,9 @@
                         <forkCount>${lockstep.forks}</forkCount>
                         <enableAssertions>true</enableAssertions>
                         <trimStackTrace>false</trimStackTrace>
+                        <statelessTestsetInfoReporter>
+                            <disable>true</disable>
+                        </statelessTestsetInfoReporter>
                         <systemPropertyVariables>
                             <lockstep.ci>${lockstep.ci}</lockstep.ci>
                             <lockstep.long>${lockstep.long}</lockstep.long>
@@ -357,6 +358,9 @@
                         <forkCount>${lockstep.forks}</forkCount>
                         <enableAssertions>true</enableAssertions>
                         <trimStackTrace>false</trimStackTrace>
+                        <statelessTestsetInfoReporter>
+                            <disable>true</disable>
+                        </statelessTestsetInfoReporter>
                         <systemPropertyVariables>
                             <lockstep.ci>${lockstep.ci}</lockstep.ci>
                             <lockstep.long>${lockstep.long}</lockstep.long>

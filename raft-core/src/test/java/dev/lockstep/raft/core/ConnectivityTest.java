@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -137,6 +138,7 @@ class ConnectivityTest {
     }
 
     @Test
+    @Tag("slow")
     void graphsOfFiveWithAFreshHubElectWithinFourElectionTimeouts() {
         SplittableRandom random = new SplittableRandom(5);
         for (int i = 0; i < 3_000; i++) {

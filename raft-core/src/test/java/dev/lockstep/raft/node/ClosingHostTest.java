@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -85,6 +86,7 @@ class ClosingHostTest {
     }
 
     @Test
+    @Tag("slow")
     void aDiskThatHangsIsNamedAndKeepsTheDirectory() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
@@ -198,6 +200,7 @@ class ClosingHostTest {
 
     /** Whoever was asked to lead next is catching up yet. */
     @Test
+    @Tag("slow")
     void aHandoverThatIsUnderWayIsAwaitedAndNobodyResigns() throws Exception {
         AtomicReference<NodeId> behind = new AtomicReference<>();
         AtomicInteger heldBack = new AtomicInteger();

@@ -12,10 +12,12 @@ import java.io.DataInputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
+@Tag("slow")
 class ClosingRaceTest {
     @Test
     void aProposalThatMeetsTheEndOfItsHostEnds() throws Exception {

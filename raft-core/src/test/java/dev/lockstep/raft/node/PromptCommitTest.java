@@ -8,11 +8,13 @@ import dev.lockstep.raft.model.RaftOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** A core is told late of what it doesn't wait for; whoever waits must not notice. */
 @Timeout(60)
+@Tag("slow")
 class PromptCommitTest {
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 /** A small log in one segment, damaged in every way that one can think of. */
 class DamageTest {
     private static final int[] MASKS = {1, 0x80, 0xff};
-    private static final boolean ALL_MASKS = Boolean.getBoolean("lockstep.ci");
+    private static final boolean ALL_MASKS = Boolean.getBoolean("lockstep.long");
 
     private static final String FIRST = Segment.name(1);
 
@@ -76,7 +76,7 @@ class DamageTest {
         assertThat(end - lastBatch).as("blocks of the last batch").isEqualTo(6);
     }
 
-    /** With {@code CI=true}, each byte in each of these ways; else in one. */
+    /** With {@code -Plong}, each byte in each of these ways; else in one. */
     @Tag("slow")
     @Test
     void everyFlippedByteOfWhatWasSyncedIsFoundByFileAndOffset() throws IOException {
@@ -94,6 +94,7 @@ class DamageTest {
     }
 
     @Test
+    @Tag("slow")
     void flippedByteBehindTheLogChangesNothing() throws IOException {
         for (int at = (end + 1) * Blocks.BYTES; at < whole.length; at++) {
             byte[] damaged = whole.clone();

@@ -12,12 +12,14 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * The power goes at each change that a workload makes on a disk which is full in the middle of it:
  * first for new blocks, then for all.
  */
+@Tag("slow")
 class FullDiskCrashTest {
     private static final long SEED = 20261122;
     private static final int SURVIVALS = 8;

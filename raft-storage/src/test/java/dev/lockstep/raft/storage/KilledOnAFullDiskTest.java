@@ -11,6 +11,7 @@ import dev.lockstep.raft.spi.ReplicaWrite;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
  * What the first one renamed and didn't sync yet is in the system's memory only, and the second one
  * makes no file whose name it would have to sync.
  */
+@Tag("slow")
 class KilledOnAFullDiskTest {
     private static final int SURVIVALS = 4;
 

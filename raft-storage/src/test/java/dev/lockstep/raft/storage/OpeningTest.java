@@ -37,6 +37,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Who a directory belongs to, and what it must hold to be opened. */
@@ -109,6 +110,7 @@ class OpeningTest {
 
     /** So much is to be said of the groups that their checkpoint has a second batch. */
     @Test
+    @Tag("slow")
     void aFailedOpenGivesTheDirectoryUpOnlyWhenNothingIsMadeInItAnyMore() throws Exception {
         List<ReplicaId> voters = new ArrayList<>();
         for (int i = 0; i < 200; i++) {

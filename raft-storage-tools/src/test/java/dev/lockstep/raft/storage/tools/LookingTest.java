@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -100,6 +101,7 @@ class LookingTest {
     }
 
     @Test
+    @Tag("slow")
     void everyDamagedBlockOfTheLogIsNamed() throws Exception {
         fill();
         Path segment = at("n1").resolve("wal-0000000000000001.log");
@@ -133,6 +135,7 @@ class LookingTest {
     }
 
     @Test
+    @Tag("slow")
     void everyDamagedByteOfASnapshotAndOfTheIdentityIsFound() throws Exception {
         fill();
         Path snapshot;
@@ -158,6 +161,7 @@ class LookingTest {
     }
 
     @Test
+    @Tag("slow")
     void thePeersStartsAreShownAndTheirDamageIsFound() throws Exception {
         HostIdentity peer =
                 new HostIdentity(

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -196,6 +197,7 @@ class RestoreTest {
     }
 
     @Test
+    @Tag("slow")
     void aBackupThatIsDamagedAnywhereIsRefusedAndNothingIsMade() throws Exception {
         backupOfALogOnly();
         byte[] whole = Files.readAllBytes(at("backup"));

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Payload;
 import io.netty.handler.ssl.SslProvider;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,6 +63,7 @@ class HalfOpenLinkTest extends LeakChecked {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @Tag("slow")
     void aLinkThatIsBusyWithOneLargeFrameIsKept(boolean isTls) throws Exception {
         NettyOptions busy = IMPATIENT.with().keepaliveTimeout(Duration.ofSeconds(1)).build();
         TestAuthority authority = new TestAuthority(folder, "authority");
