@@ -18,12 +18,40 @@
     <properties>
         <!-- Tests bind ports again that they have let go. -->
         <lockstep.forks>1</lockstep.forks>
+        <!-- Generated code runs only on runtimes at least as new as protoc. -->
+        <protoc.version>3.25.0</protoc.version>
+        <!-- The line that gRPC uses. Code compiled against 4.x does not link on 3.25. -->
+        <protobuf-runtime.version>3.25.9</protobuf-runtime.version>
     </properties>
 
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-core</artifactId>
+        </dependency>
+        <!--
+          Listed one by one so that Maven resolves them at the same depth, and thus to one version. Never list an
+          artifact that only 4.2 has (netty-codec-base): an application's 4.1 BOM would leave it at 4.2.
+        -->
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-common</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-buffer</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-resolver</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-transport</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-transport-native-unix-common</artifactId>
         </dependency>
         <dependency>
             <groupId>io.netty</groupId>
@@ -48,6 +76,7 @@
         <dependency>
             <groupId>com.google.protobuf</groupId>
             <artifactId>protobuf-java</artifactId>
+            <version>${protobuf-runtime.version}</version>
         </dependency>
         <dependency>
             <!-- Issues the certificates of the tests. -->
@@ -143,6 +172,8 @@
                             <compilerArgs combine.children="append">
                                 <!-- What protoc writes is not ours to document. -->
                                 <arg>-Xdoclint/package:-dev.lockstep.raft.transport.netty.wire</arg>
+                                <!-- JSpecify annotates the API, but applications do not need it. -->
+                                <arg>-Xlint:-exports</arg>
                             </compilerArgs>
                         </configuration>
                     </execution>
@@ -160,6 +191,9 @@
             <plugin>
                 <groupId>io.github.ascopes</groupId>
                 <artifactId>protobuf-maven-plugin</artifactId>
+                <configuration>
+                    <protocVersion>${protoc.version}</protocVersion>
+                </configuration>
             </plugin>
         </plugins>
     </build>

@@ -120,6 +120,14 @@ final class AcceptedConnection extends PeerConnection {
 
     private void greeted(ChannelHandlerContext ctx, Frame.Hello hello) {
         Fault fault = impostor(ctx, hello.host());
+        if (fault == null && hello.host().equals(host.self)) {
+            PeerLink link = links.to(hello.target());
+            if (link != null && link.dismissSelfDial()) {
+                settle();
+                hangUp(ctx);
+                return;
+            }
+        }
         if (fault == null) {
             fault = host.handshake.faultOf(hello, remote(ctx.channel()));
         }

@@ -85,14 +85,15 @@ final class FrameLane {
 
     private @Nullable ByteBuf buffer(int capacity) {
         try {
-            return channel.alloc().directBuffer(capacity, capacity);
+            return channel.alloc() instanceof BoundedAllocator bounded
+                    ? bounded.queueBuffer(capacity)
+                    : channel.alloc().directBuffer(capacity, capacity);
         } catch (OutOfMemoryError e) {
-            // Memory outside of the heap has a bound of its own, so nobody else need be short of
-            // any. To the protocol it is one message that was lost.
+            // To the protocol this is one lost message.
             if (shortages.isTime()) {
                 PeerConnection.LOG.error(
-                        "no memory outside of the heap for {} bytes to {}, which are sent later: {}. Give the process more"
-                                + " of it (-XX:MaxDirectMemorySize), or the queues of this transport less (NettyOptions)",
+                        "No memory to queue {} bytes for {}; they will be sent later: {}. Raise"
+                                + " -XX:MaxDirectMemorySize or -Xmx, or lower the queue limits in NettyOptions",
                         capacity,
                         PeerConnection.remote(channel),
                         e.getMessage());

@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.Transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
+import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +22,11 @@ final class LocalHost {
 
     /** Where this host says that it is reached; null as long as nobody knows. */
     @Nullable PeerAddress place;
+
+    /** Null until this host listens. */
+    @Nullable InetSocketAddress bound;
+
+    private boolean warnedOfLoopback;
 
     final NettyOptions options;
     final Transport.Receiver receiver;
@@ -71,6 +77,18 @@ final class LocalHost {
         this.handshake = new Handshake(self, nodes, options.listedPeersOnly());
         this.refusals = new RefusalLog(self.node(), receiver);
         this.decoder = new FrameDecoder(new MessageFormats());
+    }
+
+    /** Warns, once, if this host listens on loopback while a peer is elsewhere. */
+    void warnIfUnreachableFrom(InetSocketAddress peer) {
+        String warning =
+                bound == null || warnedOfLoopback
+                        ? null
+                        : ListenAddress.loopbackWarning(bound, peer);
+        if (warning != null) {
+            warnedOfLoopback = true;
+            PeerConnection.LOG.warn("{}: {}", self.node(), warning);
+        }
     }
 
     /** Runs it at once in the loop, else soon; never when the loop has ended. */

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.PeerAddress;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -21,4 +22,9 @@ interface NameLookup {
      * @param dial counts the dials of this peer from 0
      */
     InetSocketAddress lookUp(PeerAddress peer, int dial) throws UnknownHostException;
+
+    /** Describes a failed lookup. The JDK's own message does not always include the name. */
+    static String failure(PeerAddress peer, IOException cause) {
+        return "the DNS lookup (A/AAAA) of '" + peer.host() + "' failed: " + cause.getMessage();
+    }
 }

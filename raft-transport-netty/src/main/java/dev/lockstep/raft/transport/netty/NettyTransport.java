@@ -9,6 +9,7 @@ import dev.lockstep.raft.spi.Transport;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Objects;
@@ -28,19 +29,19 @@ public final class NettyTransport implements Transport {
     private final NettyOptions options;
     private final NameLookup lookup;
     private final @Nullable TlsOptions tlsOptions;
-    private final SslProvider tlsProvider;
+    private final @Nullable SslProvider tlsProvider;
     private final Tally tally = new Tally();
     private final AtomicBoolean used = new AtomicBoolean();
     private volatile @Nullable Station station;
 
     /**
      * @param tls null for plaintext
-     * @param provider of TLS
+     * @param provider null for Netty's default, so that no Netty class is loaded before the start
      */
     NettyTransport(
             NettyOptions options,
             @Nullable TlsOptions tls,
-            SslProvider provider,
+            @Nullable SslProvider provider,
             NameLookup lookup) {
         this.options = options;
         this.tlsOptions = tls;
@@ -58,7 +59,7 @@ public final class NettyTransport implements Transport {
 
     /** The same with other limits and times. */
     public static NettyTransport plaintext(NettyOptions options) {
-        return new NettyTransport(options, null, SslProvider.JDK, NameLookup.SYSTEM);
+        return new NettyTransport(options, null, null, NameLookup.SYSTEM);
     }
 
     /**
@@ -72,14 +73,15 @@ public final class NettyTransport implements Transport {
 
     /** The same with other limits and times. */
     public static NettyTransport tls(TlsOptions tls, NettyOptions options) {
-        return new NettyTransport(
-                options, tls, SslContext.defaultServerProvider(), NameLookup.SYSTEM);
+        return new NettyTransport(options, tls, null, NameLookup.SYSTEM);
     }
 
     /**
      * {@inheritDoc}
      *
-     * @throws IOException when the address can't be listened on, or the files for TLS can't be used
+     * @throws IOException when the address can't be listened on, the files for TLS can't be used,
+     *     or Netty or protobuf-java is missing or unsupported
+     * @throws InterruptedIOException when the thread is interrupted; its interrupt status stays set
      * @throws IllegalArgumentException when the peers don't name this host
      * @throws IllegalStateException when it was started before
      */
@@ -89,15 +91,45 @@ public final class NettyTransport implements Transport {
             throw new IllegalStateException(
                     "a transport is started once; make a new one for " + identity.node());
         }
-        Tls tls = tlsOptions == null ? null : new Tls(tlsOptions, tlsProvider, identity);
-        Station started = new Station(identity, peers, options, receiver, tls, tally, lookup);
-        station = started;
         try {
-            started.listen();
+            open(identity, peers, receiver);
+        } catch (LinkageError e) {
+            close();
+            throw Dependencies.incompatibleNetty(e);
         } catch (IOException e) {
-            started.close();
+            close();
+            throw Thread.currentThread().isInterrupted() ? interrupted(identity, e) : e;
+        } catch (RuntimeException | Error e) {
+            close();
             throw e;
         }
+        if (Thread.currentThread().isInterrupted()) {
+            close();
+            throw interrupted(identity, null);
+        }
+    }
+
+    private void open(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {
+        Dependencies.check(identity);
+        Tls tls = null;
+        if (tlsOptions != null) {
+            SslProvider provider =
+                    tlsProvider == null ? SslContext.defaultServerProvider() : tlsProvider;
+            tls = new Tls(tlsOptions, provider, identity);
+        }
+        Station started = new Station(identity, peers, options, receiver, tls, tally, lookup);
+        station = started;
+        started.listen(lookup);
+    }
+
+    private static IOException interrupted(HostIdentity identity, @Nullable IOException cause) {
+        IOException failure =
+                new InterruptedIOException(
+                        "The start of "
+                                + identity.node()
+                                + " was interrupted. The transport is closed; retry with a new one.");
+        failure.initCause(cause);
+        return failure;
     }
 
     @Override

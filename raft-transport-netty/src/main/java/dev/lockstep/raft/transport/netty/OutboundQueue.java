@@ -4,6 +4,8 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What waits for one peer's socket, in a lane for each urgency. The socket is given only a little
@@ -44,8 +46,16 @@ final class OutboundQueue {
     private final FrameLane log;
     private final FrameLane snapshot;
 
+    /** Set when direct memory is scarce: the channel may copy all that it is given into it. */
+    private final boolean slicesOnDemand;
+
     /** Whether the last urgent frame is one of envelopes, so that it may take more of them. */
     private boolean extendsLastFrame;
+
+    /** The rest of a partly written chunk, which must leave before any other frame. */
+    private @Nullable ByteBuf remainder;
+
+    private FrameLane remainderLane;
 
     private boolean discarded;
     private long logBeforeSnapshot; // bytes of the log that have left while a snapshot waits
@@ -59,6 +69,8 @@ final class OutboundQueue {
         control = new FrameLane(channel, options.maxQueuedControlBytes());
         log = new FrameLane(channel, options.maxQueuedLogBytes());
         snapshot = new FrameLane(channel, options.maxQueuedSnapshotBytes());
+        remainderLane = log;
+        slicesOnDemand = channel.alloc() instanceof BoundedAllocator;
     }
 
     private FrameLane lane(Lane lane) {
@@ -136,12 +148,17 @@ final class OutboundQueue {
     /** Lets everything queued leave, now or as soon as the socket takes it. */
     void flush() {
         boolean any = false;
-        while (writes < COMMITTED_WRITES && committed < COMMITTED_BYTES && writeNext()) {
+        while (mayWrite() && writeNext()) {
             any = true;
         }
         if (any) {
             channel.flush();
         }
+    }
+
+    private boolean mayWrite() {
+        return (writes < COMMITTED_WRITES && committed < COMMITTED_BYTES)
+                || (remainder != null && !slicesOnDemand);
     }
 
     /**
@@ -153,19 +170,22 @@ final class OutboundQueue {
         FrameLane lane;
         ByteBuf chunk;
         synchronized (this) {
-            lane = mostUrgent();
-            chunk = lane.poll();
+            lane = remainder == null ? mostUrgent() : remainderLane;
+            chunk = remainder == null ? lane.poll() : remainder;
             if (chunk == null) {
                 return false;
+            }
+            remainder = null;
+            if (chunk.readableBytes() > SLICE_BYTES) {
+                remainder = chunk;
+                remainderLane = lane;
+                chunk = chunk.readRetainedSlice(SLICE_BYTES);
             }
             if (lane == snapshot) {
                 logBeforeSnapshot = 0;
             } else if (lane == log && !snapshot.isEmpty()) {
                 logBeforeSnapshot += chunk.readableBytes();
             }
-        }
-        while (chunk.readableBytes() > SLICE_BYTES) {
-            give(lane, chunk.readRetainedSlice(SLICE_BYTES));
         }
         give(lane, chunk);
         return true;
@@ -183,6 +203,10 @@ final class OutboundQueue {
     /** Forgets what the channel doesn't have yet, and takes nothing more. */
     synchronized void discard() {
         discarded = true;
+        if (remainder != null) {
+            remainder.release();
+            remainder = null;
+        }
         control.discard();
         log.discard();
         snapshot.discard();
@@ -201,7 +225,29 @@ final class OutboundQueue {
         int size = slice.readableBytes();
         writes++;
         committed += size;
-        channel.write(slice).addListener(done -> written(lane, size));
+        ChannelFuture write = channel.write(slice);
+        closeIfFailed(write); // Netty may defer the listener until after the next write.
+        write.addListener(
+                done -> {
+                    closeIfFailed(write);
+                    written(lane, size);
+                });
+    }
+
+    /** A write that fails for lack of memory leaves the channel open, with a gap in its bytes. */
+    private void closeIfFailed(ChannelFuture write) {
+        Throwable failure = write.cause();
+        if (failure == null) {
+            return;
+        }
+        if (!discarded && failure instanceof OutOfMemoryError) {
+            PeerConnection.LOG.error(
+                    "No memory to write to {}; reconnecting: {}. Raise -XX:MaxDirectMemorySize",
+                    PeerConnection.remote(channel),
+                    failure.getMessage());
+        }
+        discard();
+        PeerConnection.close(channel);
     }
 
     private void written(FrameLane lane, int size) {

@@ -43,6 +43,10 @@ final class PeerLink implements DialledConnection.Owner {
     private final NameLookup lookup;
     private final Consumer<List<PeerAddress>> onOthers;
 
+    /** Whether the current dial goes to an address that the resolver did not supply. */
+    private boolean guessed;
+
+    private boolean reachedSelf;
     private boolean ended;
     private @Nullable PeerAddress dialled; // last
     private @Nullable InetSocketAddress dialledAt;
@@ -180,7 +184,7 @@ final class PeerLink implements DialledConnection.Owner {
             } catch (IOException e) {
                 return () -> {
                     took(found);
-                    notFound("its name can't be resolved: " + e.getMessage());
+                    notFound(NameLookup.failure(found.place(), e));
                 };
             }
         } catch (Throwable e) { // a resolver is the user's, and nobody else would dial again
@@ -206,6 +210,7 @@ final class PeerLink implements DialledConnection.Owner {
             failed(why);
         } else {
             notFound = why;
+            guessed = true;
             connect(last.place, last.at); // and whoever is there now must prove that it is the peer
         }
     }
@@ -213,6 +218,7 @@ final class PeerLink implements DialledConnection.Owner {
     private void took(Whereabouts.Found found) {
         whereabouts.took(found);
         dialled = found.place();
+        guessed = found.guessed();
     }
 
     private void connect(PeerAddress place, InetSocketAddress where) {
@@ -221,6 +227,8 @@ final class PeerLink implements DialledConnection.Owner {
         }
         dialled = place;
         dialledAt = where;
+        reachedSelf = false;
+        host.warnIfUnreachableFrom(where);
         DialledConnection connection = new DialledConnection(host, peer, this);
         ChannelFuture connecting =
                 bootstrap
@@ -286,6 +294,16 @@ final class PeerLink implements DialledConnection.Owner {
         }
     }
 
+    /**
+     * Records that the current dial arrived at this host.
+     *
+     * @return true if the address was a guess, and so no configuration error
+     */
+    boolean dismissSelfDial() {
+        reachedSelf = guessed;
+        return guessed;
+    }
+
     Whereabouts whereabouts() {
         return whereabouts;
     }
@@ -331,6 +349,8 @@ final class PeerLink implements DialledConnection.Owner {
             }
             LOG.info("{}: lost the connection to {}", host.self.node(), dialled);
             host.receiver.disconnected(peer);
+        } else if (!isOver() && reachedSelf) {
+            tell("this guessed address leads back to this host");
         } else if (!isOver() && !connection.isRefused()) {
             tell("the connection ended before its handshake, as when another program has the port");
         }

@@ -60,8 +60,22 @@ public final class SrvResolver implements PeerResolver {
         } catch (NameNotFoundException e) {
             return null; // nobody is registered yet
         } catch (NamingException | IllegalArgumentException e) {
-            throw new IOException("the SRV records of " + name + " can't be read: " + e, e);
+            throw new IOException(query() + " failed: " + e, e);
         }
+    }
+
+    /** Explains why a resolver returned null, as a suffix for a message; empty if unknown. */
+    static String explainAbsence(PeerResolver resolver, NodeId node) {
+        return resolver instanceof SrvResolver srv
+                ? " (" + srv.query() + " returned no target named " + node + " or " + node + ".*)"
+                : "";
+    }
+
+    private String query() {
+        return "the DNS lookup (SRV) of '"
+                + name
+                + "'"
+                + (servers.equals("dns:") ? "" : " at " + servers);
     }
 
     // JNDI wants a Hashtable; its DNS provider gives texts only, and deserializes nothing.

@@ -14,18 +14,9 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.IoHandlerFactory;
-import io.netty.channel.ServerChannel;
-import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollChannelOption;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollServerSocketChannel;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
@@ -84,7 +75,8 @@ final class Station {
                     "nobody says where "
                             + identity.node()
                             + " is to listen: neither the resolver of the peers, nor a"
-                            + " bindAddress");
+                            + " bindAddress"
+                            + SrvResolver.explainAbsence(peers.resolver(), identity.node()));
         }
         if (self != null && !self.node().equals(identity.node())) {
             throw new IllegalArgumentException(
@@ -93,9 +85,10 @@ final class Station {
                             + " and named another node: "
                             + self);
         }
+        Bootstrap dialler = dialler(options); // may fail to link, so before anything needs closing
         ThreadFactory threads =
                 task -> new FastThreadLocalThread(task, "lockstep-net-" + identity.node());
-        group = new StationLoops(threads, ioHandlers());
+        group = SocketBackend.newLoop(threads);
         io.netty.channel.EventLoop loop = group.next();
         lent = new LentLoop(loop);
         Set<NodeId> known = new TreeSet<>(peers.nodes());
@@ -110,7 +103,7 @@ final class Station {
                         peers.nodes().size() + Links.MOST_UNLISTED + 1,
                         new SynchronousQueue<>(),
                         "lockstep-dns-" + identity.node());
-        links = new Links(host, peers, dialler(), refusing(lookups), lookup);
+        links = new Links(host, peers, dialler.group(group), refusing(lookups), lookup);
     }
 
     /** Null when it isn't known yet, which harms nobody who needn't listen there. */
@@ -131,16 +124,23 @@ final class Station {
     }
 
     /** Listens, then dials everybody. */
-    void listen() throws IOException {
+    void listen(NameLookup lookup) throws IOException {
         InetSocketAddress where = host.options.bindAddress();
         PeerAddress self = host.place;
         if (where == null && self != null) {
-            where = new InetSocketAddress(self.host(), self.port());
+            where = ListenAddress.resolve(self, lookup);
+        } else if (where != null && where.isUnresolved()) {
+            throw new IOException(
+                    host.self.node()
+                            + " can't listen on bindAddress '"
+                            + where.getHostString()
+                            + "': DNS has not resolved that name. Correct it, or use an IP address.");
         }
         ChannelFuture bound =
                 new ServerBootstrap()
                         .group(group)
-                        .channel(serverChannel())
+                        .channel(SocketBackend.serverChannel())
+                        .childOption(ChannelOption.ALLOCATOR, BoundedAllocator.SHARED)
                         .option(ChannelOption.SO_REUSEADDR, true)
                         .option(ChannelOption.SO_BACKLOG, 1024)
                         .childOption(ChannelOption.TCP_NODELAY, true)
@@ -168,9 +168,18 @@ final class Station {
                     bound.cause());
         }
         listening = bound.channel();
+        InetSocketAddress address = boundAddress();
+        PeerConnection.LOG.info(
+                "{}: listening on {} ({}, {})",
+                host.self.node(),
+                NetUtil.toSocketAddressString(
+                        address.getAddress().getHostAddress(), address.getPort()),
+                host.tls == null ? "plaintext" : "TLS",
+                SocketBackend.name());
         host.loop.execute(
                 () -> {
                     if (!host.closed) {
+                        host.bound = address;
                         links.dialAll();
                         if (host.tls != null) {
                             watch(host.tls);
@@ -257,34 +266,15 @@ final class Station {
         return (InetSocketAddress) channel.localAddress();
     }
 
-    private Bootstrap dialler() {
-        Bootstrap dialler =
-                new Bootstrap()
-                        .group(group)
-                        .channel(
-                                Epoll.isAvailable()
-                                        ? EpollSocketChannel.class
-                                        : NioSocketChannel.class)
-                        .disableResolver() // a link has looked the name up, off the loop
-                        .option(
-                                ChannelOption.CONNECT_TIMEOUT_MILLIS,
-                                (int) host.options.connectTimeout().toMillis())
-                        .option(ChannelOption.TCP_NODELAY, true)
-                        .option(ChannelOption.SO_KEEPALIVE, true);
-        if (Epoll.isAvailable()) {
-            // Else the system's own buffer, of some megabytes, takes what control should overtake.
-            dialler.option(
-                    EpollChannelOption.TCP_NOTSENT_LOWAT, (long) OutboundQueue.COMMITTED_BYTES);
-        }
-        return dialler;
-    }
-
-    private static IoHandlerFactory ioHandlers() {
-        return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-    }
-
-    private static Class<? extends ServerChannel> serverChannel() {
-        return Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class;
+    private static Bootstrap dialler(NettyOptions options) {
+        return SocketBackend.client()
+                .disableResolver() // a link has looked the name up, off the loop
+                .option(ChannelOption.ALLOCATOR, BoundedAllocator.SHARED)
+                .option(
+                        ChannelOption.CONNECT_TIMEOUT_MILLIS,
+                        (int) options.connectTimeout().toMillis())
+                .option(ChannelOption.TCP_NODELAY, true)
+                .option(ChannelOption.SO_KEEPALIVE, true);
     }
 
     /** Where no thread can be started that is a refusal: whoever is refused tries again later. */

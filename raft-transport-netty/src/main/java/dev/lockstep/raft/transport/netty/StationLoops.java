@@ -4,19 +4,22 @@ import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * The one loop of a station. While there is always another task it looks at its sockets ten times a
- * second at least: by default that is once a second, as long as an election timeout.
+ * The event loop on Netty 4.2; never loaded on 4.1. While there is always another task it looks at
+ * its sockets ten times a second at least: by default that is once a second, as long as an election
+ * timeout.
  */
 final class StationLoops extends MultiThreadIoEventLoopGroup {
     private static final long TASKS_MILLIS = 100;
 
-    StationLoops(ThreadFactory threads, IoHandlerFactory handlers) {
-        super(1, threads, handlers);
+    StationLoops(ThreadFactory threads, boolean epoll) {
+        super(1, threads, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
     @Override

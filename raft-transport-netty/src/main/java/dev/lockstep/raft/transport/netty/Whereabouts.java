@@ -100,16 +100,18 @@ final class Whereabouts {
      * Where to dial next.
      *
      * @param again whether all had been tried
+     * @param guessed whether the address came from a peer instead of the resolver
      */
-    record Found(PeerAddress place, boolean again) {}
+    record Found(PeerAddress place, boolean again, boolean guessed) {}
 
     /** Finds out where to dial next, on a thread that may wait. */
     record Search(NodeId node, List<PeerAddress> told, Set<PeerAddress> tried, int rounds) {
         Found place(PeerResolver resolver) throws IOException {
             List<PeerAddress> places = new ArrayList<>(told);
             IOException trouble = null;
+            PeerAddress configured = null;
             try {
-                PeerAddress configured = resolver.resolve(node);
+                configured = resolver.resolve(node);
                 if (configured != null) {
                     places.remove(configured);
                     places.add(0, configured);
@@ -123,15 +125,16 @@ final class Whereabouts {
                 throw new IOException(
                         trouble == null
                                 ? "nobody says where it is"
+                                        + SrvResolver.explainAbsence(resolver, node)
                                 : "it can't be found out where it is: " + trouble.getMessage(),
                         trouble);
             }
             for (PeerAddress place : places) {
                 if (!tried.contains(place)) {
-                    return new Found(place, false);
+                    return new Found(place, false, !place.equals(configured));
                 }
             }
-            return new Found(places.get(0), true);
+            return new Found(places.get(0), true, configured == null);
         }
 
         InetSocketAddress lookUp(Found found, NameLookup names) throws IOException {

@@ -334,8 +334,7 @@ class GoldenBytesTest {
         static Line of(byte[] frame) throws IOException {
             Wire.Frame wire = Wire.Frame.parseFrom(Codec.body(frame));
             return new Line(
-                    HexFormat.of().formatHex(frame),
-                    TextFormat.printer().emittingSingleLine(true).printToString(wire));
+                    HexFormat.of().formatHex(frame), TextFormat.printer().shortDebugString(wire));
         }
 
         byte[] body() {
