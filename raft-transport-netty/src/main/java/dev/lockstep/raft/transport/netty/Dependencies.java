@@ -1,12 +1,11 @@
 package dev.lockstep.raft.transport.netty;
 
-import com.google.protobuf.CodedInputStream;
 import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URL;
 import java.net.URLConnection;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Properties;
@@ -105,14 +104,13 @@ final class Dependencies {
         try {
             byte[] hello =
                     HandshakeFrames.encode(new Frame.Hello(1, 1, self, self.node(), 1, 1, null));
-            Wire.Frame.parseFrom(
-                    CodedInputStream.newInstance(
-                            hello, Integer.BYTES, hello.length - Integer.BYTES));
+            new FrameDecoder(new MessageFormats())
+                    .decode(Arrays.copyOfRange(hello, Integer.BYTES, hello.length), null);
         } catch (LinkageError e) {
             throw new IOException(
                     "The transport cannot start because protobuf-java is missing or incompatible: "
                             + e
-                            + ". Depend on com.google.protobuf:protobuf-java 3.25.x, or 4.28 or later.",
+                            + ". Depend on com.google.protobuf:protobuf-java 3.25.x, or 4.27.5 or later.",
                     e);
         }
     }

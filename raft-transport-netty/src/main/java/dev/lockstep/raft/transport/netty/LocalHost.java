@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.Transport;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.EventLoop;
+import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -110,7 +111,12 @@ final class LocalHost {
             channel.pipeline().addLast(new DialectGuard(this));
         }
         if (tls != null) {
-            channel.pipeline().addLast(tls.handler(channel, dials, workFor(channel)));
+            SslHandler handler = tls.handler(channel, dials, workFor(channel));
+            if (channel.alloc() instanceof BoundedAllocator) {
+                // By default it keeps the bytes of 16 reads, in a buffer that grows to megabytes.
+                handler.setDiscardAfterReads(1);
+            }
+            channel.pipeline().addLast(handler);
         }
     }
 
