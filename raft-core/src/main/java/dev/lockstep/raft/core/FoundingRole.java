@@ -329,6 +329,17 @@ final class FoundingRole extends Behaviour {
 
     private static final UUID UNKNOWN = new UUID(0, 0);
 
+    /** Returns the other nodes from which bootstrap still needs a response. */
+    List<NodeId> awaited() {
+        TreeSet<NodeId> missing = new TreeSet<>(core.founding.initialNodes());
+        missing.removeAll((core.founding.held() == null ? newcomers : confirmed).keySet());
+        if (missing.isEmpty() && core.founding.held() == null) {
+            missing.addAll(makesList() ? silent : core.founding.initialNodes().subList(0, 1));
+        }
+        missing.remove(core.self.node());
+        return List.copyOf(missing);
+    }
+
     /** Null when all are there, or the group is being founded, or that isn't up to this replica. */
     private @Nullable Fault forWhom() {
         if (core.founding.held() != null || !isFounder()) {

@@ -311,6 +311,16 @@ public final class RaftCore {
         return leader.replica();
     }
 
+    /** Returns the configured founders and the bootstrap record that this replica holds. */
+    public FoundingState foundingState() {
+        return founding.state(true);
+    }
+
+    /** Returns the nodes that bootstrap is waiting for; empty once it is complete. */
+    public List<NodeId> bootstrapAwaits() {
+        return behaviour instanceof FoundingRole role ? role.awaited() : List.of();
+    }
+
     public HardState hardState() {
         return hardState;
     }

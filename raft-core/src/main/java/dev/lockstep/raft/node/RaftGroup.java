@@ -23,7 +23,9 @@ import org.jspecify.annotations.Nullable;
  * that end; and {@link #transferLeadership} has two election timeouts. What this replica's state
  * machine answers completes on the thread that runs it, everything else, forwarded commands too, on
  * another thread of the host, unless that was given an executor: what depends on them must not
- * block there.
+ * block there. A {@code join} or {@code get} on a thread that the future needs fails at once, with
+ * an {@link IllegalStateException} as the cause; the call itself may still take effect. See {@link
+ * RaftHost.Builder#callbacks}.
  */
 public interface RaftGroup extends AutoCloseable {
     GroupId id();

@@ -69,7 +69,7 @@ public final class TypedGroup<C, A> {
     /** A future that fails with what the other one does, and not with that in an envelope. */
     private CompletableFuture<A> answerTo(
             CompletableFuture<Payload> asked, Function<Throwable, RaftException> strange) {
-        CompletableFuture<A> answer = new CompletableFuture<>();
+        CompletableFuture<A> answer = asked.newIncompleteFuture();
         CompletableFuture<Payload> unusedEnd =
                 asked.whenComplete(
                         (payload, why) -> {

@@ -20,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,7 +33,7 @@ final class Administration {
     private final Consumer<Event> core;
     private final Transfers transfers = new Transfers();
     private final BiPredicate<ReplicaId, Message> network;
-    private final Supplier<@Nullable Configuration> members;
+    private final GroupView view;
     private final Changes changes = new Changes();
     private final RequestedChanges requested = new RequestedChanges();
     private final List<Waiter<NodeId>> awaitingLeader = new ArrayList<>();
@@ -48,7 +47,7 @@ final class Administration {
     /**
      * @param core takes an event
      * @param network sends a message; returns whether it is on its way
-     * @param members as this replica knows them
+     * @param view supplies the membership, and the cause when there is no leader
      */
     Administration(
             HostLoop host,
@@ -56,13 +55,13 @@ final class Administration {
             ReplicaId self,
             Consumer<Event> core,
             BiPredicate<ReplicaId, Message> network,
-            Supplier<@Nullable Configuration> members) {
+            GroupView view) {
         this.host = host;
         this.options = options;
         this.self = self;
         this.core = core;
         this.network = network;
-        this.members = members;
+        this.view = view;
     }
 
     // ---- asked ----
@@ -73,7 +72,7 @@ final class Administration {
     }
 
     void awaitVoter(NodeId node, Waiter<Configuration> who) {
-        awaitingVoter.add(node, changes.madeIndex(), members.get(), who);
+        awaitingVoter.add(node, changes.madeIndex(), view.configuration(), who);
     }
 
     /**
@@ -107,7 +106,12 @@ final class Administration {
             return;
         }
         request(id);
-        at(untilNanos, () -> changes.ended(id, "the deadline passed"));
+        at(untilNanos, () -> changes.ended(id, deadlinePassed()));
+    }
+
+    private String deadlinePassed() {
+        String cause = view.noLeaderCause();
+        return cause == null ? "the deadline passed" : "the deadline passed (" + cause + ")";
     }
 
     /**
@@ -180,7 +184,7 @@ final class Administration {
     }
 
     private @Nullable ReplicaId anyMember() {
-        Configuration known = members.get();
+        Configuration known = view.configuration();
         List<ReplicaId> voters = known == null ? List.of() : known.membership().voters();
         ReplicaId next = voters.isEmpty() ? null : voters.get(nextAsked++ % voters.size());
         return self.equals(next) ? null : next;
@@ -258,7 +262,8 @@ final class Administration {
         if (effect.wasAsked()) {
             transfers.unknown(effect.id(), effect.reason());
         } else {
-            transfers.aborted(effect.id(), effect.reason());
+            transfers.aborted(
+                    effect.id(), NoLeaderCause.append(effect.reason(), view.noLeaderCause()));
         }
     }
 

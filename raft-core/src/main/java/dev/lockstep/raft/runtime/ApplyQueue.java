@@ -5,6 +5,7 @@ import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one group's state machine is to do: one task after the other, each seeing all that the ones
@@ -24,6 +25,9 @@ final class ApplyQueue implements Executor {
 
     private final Clock clock;
     private volatile ApplyShare share;
+
+    /** Not volatile: a thread only compares it with itself, and sees its own writes. */
+    private @Nullable Thread runner;
 
     /** Counts begins and ends of turns, so it is odd within one. */
     private volatile int turns;
@@ -56,6 +60,7 @@ final class ApplyQueue implements Executor {
     void run() {
         int turn = turns + 1;
         turns = turn;
+        runner = Thread.currentThread();
         try {
             long begunNanos = clock.nanoTime();
             for (int i = 0; i < AT_ONCE; i++) {
@@ -69,6 +74,7 @@ final class ApplyQueue implements Executor {
                 }
             }
         } finally {
+            runner = null;
             turns = turn + 1;
             isDue.set(false);
             if (!tasks.isEmpty()) {
@@ -94,6 +100,10 @@ final class ApplyQueue implements Executor {
     /** From its next turn on it belongs there. */
     void moveTo(ApplyShare other) {
         share = other;
+    }
+
+    boolean isRunningOnCurrentThread() {
+        return runner == Thread.currentThread();
     }
 
     GroupId group() {

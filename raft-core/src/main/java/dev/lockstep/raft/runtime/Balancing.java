@@ -42,7 +42,7 @@ final class Balancing {
     private final ConcurrentSkipListMap<GroupId, NodeId> moved = new ConcurrentSkipListMap<>();
     private final ConcurrentSkipListMap<GroupId, RaftException> kept =
             new ConcurrentSkipListMap<>();
-    private final CompletableFuture<LeaderBalance> future = new CompletableFuture<>();
+    private final CompletableFuture<LeaderBalance> future;
 
     private record Gift(GroupHandle group, NodeId to) {}
 
@@ -62,12 +62,13 @@ final class Balancing {
     /**
      * @param callbacks where the future completes
      */
-    Balancing(NodeId self, HostLoop host, List<GroupHandle> groups, Executor callbacks) {
+    Balancing(NodeId self, HostLoop host, List<GroupHandle> groups, Callbacks callbacks) {
         this.self = self;
         this.host = host;
         this.groups = new ArrayList<>(groups);
         this.groups.sort(Comparator.comparing(GroupHandle::group));
         this.callbacks = callbacks;
+        this.future = new PendingCall<LeaderBalance>(callbacks, host).future();
     }
 
     /**

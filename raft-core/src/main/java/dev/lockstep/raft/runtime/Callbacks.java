@@ -7,11 +7,45 @@ import org.jspecify.annotations.Nullable;
  * Where clients' futures end, and so where what depends on them runs: never in the host's loop,
  * since that may take its time; and a failed one never in the apply loop, since a state machine may
  * be stuck there.
- *
- * @param endLoop ends what the state machine doesn't answer
- * @param users what the host was given for all of it; null for the loops themselves
  */
-record Callbacks(Executor endLoop, @Nullable UsersExecutor users) implements Executor {
+final class Callbacks implements Executor {
+    private final Executor endLoop;
+    private final @Nullable UsersExecutor users;
+
+    /** The thread that is running a task of the end loop, if any. */
+    private volatile @Nullable Thread endThread;
+
+    /**
+     * @param endLoop delivers the results that do not come from the local state machine
+     * @param users the application's executor, or null to run callbacks on the host's loops
+     */
+    Callbacks(Executor endLoop, @Nullable UsersExecutor users) {
+        this.endLoop = task -> endLoop.execute(() -> runOnEndLoop(task));
+        this.users = users;
+    }
+
+    private void runOnEndLoop(Runnable task) {
+        Thread outer = endThread;
+        endThread = Thread.currentThread();
+        try {
+            task.run();
+        } finally {
+            endThread = outer;
+        }
+    }
+
+    Executor endLoop() {
+        return endLoop;
+    }
+
+    boolean inEndLoop() {
+        return endThread == Thread.currentThread();
+    }
+
+    boolean inUsersExecutor() {
+        return users != null && users.isRunningOnCurrentThread();
+    }
+
     /** For any thread: the user's executor may run in the caller, or have it wait. */
     @Override
     public void execute(Runnable telling) {

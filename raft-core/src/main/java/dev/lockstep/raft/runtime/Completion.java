@@ -19,4 +19,7 @@ interface Completion {
 
     /** It is tried again, though an earlier try may have taken effect. Called before its end. */
     default void repeated() {}
+
+    /** Reports which host threads the proposal needs from now on. */
+    default void routed(PendingCall.Route route) {}
 }

@@ -9,27 +9,32 @@ import org.jspecify.annotations.Nullable;
 /** Ends a future of this host. */
 final class FutureCompletion implements Completion {
     private final ClientFuture<?> future;
-    private final Callbacks callbacks;
     private final @Nullable ProposalMeter meter;
 
     /**
      * @param meter null where nothing is measured
      */
-    FutureCompletion(ClientFuture<?> future, Callbacks callbacks, @Nullable ProposalMeter meter) {
+    FutureCompletion(ClientFuture<?> future, @Nullable ProposalMeter meter) {
         this.future = future;
-        this.callbacks = callbacks;
         this.meter = meter;
+    }
+
+    @Override
+    public void routed(PendingCall.Route route) {
+        future.call().routed(route);
     }
 
     @Override
     public void done(long index, Payload result) {
         long answeredNanos = meter == null ? 0 : meter.now();
-        callbacks.fromLoop( // the caller is in the apply loop, or the end loop, already
-                () -> {
-                    if (future.complete(index, result) && meter != null) {
-                        meter.completed(answeredNanos);
-                    }
-                });
+        // The caller is already in the apply loop or the end loop.
+        future.call()
+                .deliverFromLoop(
+                        () -> {
+                            if (future.complete(index, result) && meter != null) {
+                                meter.completed(answeredNanos);
+                            }
+                        });
     }
 
     @Override
@@ -43,11 +48,12 @@ final class FutureCompletion implements Completion {
     }
 
     private void fail(RuntimeException why, Consumer<ProposalMeter> count) {
-        callbacks.execute(
-                () -> {
-                    if (future.fail(why) && meter != null) {
-                        count.accept(meter);
-                    }
-                });
+        future.call()
+                .deliver(
+                        () -> {
+                            if (future.fail(why) && meter != null) {
+                                count.accept(meter);
+                            }
+                        });
     }
 }

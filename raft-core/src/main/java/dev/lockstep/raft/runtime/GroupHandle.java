@@ -12,9 +12,7 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -38,8 +36,7 @@ public final class GroupHandle {
     private final AtomicLong lastId;
     private final GroupLife life;
 
-    private volatile boolean caughtUp;
-    private final AtomicBoolean asksWhetherCaughtUp = new AtomicBoolean();
+    private final CatchUpCheck catchUp = new CatchUpCheck(this);
     private final OperatorHandle operator = new OperatorHandle(this);
 
     GroupHandle(
@@ -156,7 +153,7 @@ public final class GroupHandle {
             host.metrics().proposalRefused(group, refusal.reason());
             return CompletableFuture.failedFuture(refusal);
         }
-        ClientFuture<T> future = new ClientFuture<>(form);
+        ClientFuture<T> future = proposalFuture(form);
         start(new Proposal(drawId(), command, completionOf(future), deadlineNanos()));
         return future.future();
     }
@@ -188,7 +185,7 @@ public final class GroupHandle {
      * deadline passes.
      */
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
-        ClientFuture<Payload> future = new ClientFuture<>((index, answer) -> answer);
+        ClientFuture<Payload> future = proposalFuture((index, answer) -> answer);
         proposeOnce(command, completionOf(future));
         return future.future();
     }
@@ -225,16 +222,29 @@ public final class GroupHandle {
             return; // closed since
         }
         Completion nobodyWaits =
-                new FutureCompletion(
-                        new ClientFuture<>((index, answer) -> answer), callbacks, null);
+                new FutureCompletion(proposalFuture((index, answer) -> answer), null);
         Proposal proposal =
                 new Proposal(drawId(), EntryKind.SESSION, expire, nobodyWaits, deadlineNanos());
         shedding.accept(proposal.weightBytes());
         leader.requests.propose(proposal);
     }
 
+    <T> ClientFuture<T> proposalFuture(ClientFuture.Form<T> form) {
+        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE);
+        call.needsQuorum();
+        return new ClientFuture<>(call, form);
+    }
+
+    private <T> ClientFuture<T> readFuture(ReadLevel level, ClientFuture.Form<T> form) {
+        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY);
+        if (level.equals(ReadLevel.LINEARIZABLE)) {
+            call.needsQuorum();
+        }
+        return new ClientFuture<>(call, form);
+    }
+
     Completion completionOf(ClientFuture<?> future) {
-        return new FutureCompletion(future, callbacks, meter());
+        return new FutureCompletion(future, meter());
     }
 
     private @Nullable ProposalMeter meter() {
@@ -268,7 +278,7 @@ public final class GroupHandle {
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
         }
-        ClientFuture<T> answer = new ClientFuture<>(form);
+        ClientFuture<T> answer = readFuture(level, form);
         long now = host.clock().nanoTime();
         PendingRead read =
                 new PendingRead(
@@ -276,7 +286,6 @@ public final class GroupHandle {
                         now,
                         now + options.proposalTimeout().toNanos(),
                         answer,
-                        callbacks,
                         pendingBytes);
         life.ask(true, open -> open.requests.read(read, level), read::fail);
         return answer.future();
@@ -294,42 +303,21 @@ public final class GroupHandle {
         if (pendingBytes.get() > options.maxPendingBytes()) {
             return CompletableFuture.failedFuture(shedding.refusal());
         }
-        CompletableFuture<Long> ready = barrier(pendingBytes);
+        ClientFuture<Long> ready = readFuture(ReadLevel.LINEARIZABLE, catchUp::reached);
+        barrier(ready, pendingBytes);
         shedding.accept(Entry.OVERHEAD_BYTES);
-        return ready;
-    }
-
-    private CompletableFuture<Long> barrier(PendingBytes counted) {
-        ClientFuture<Long> ready = new ClientFuture<>((index, nothing) -> index);
-        PendingRead barrier =
-                new PendingRead(
-                        null, host.clock().nanoTime(), Long.MAX_VALUE, ready, callbacks, counted);
-        life.ask(false, open -> open.requests.read(barrier, ReadLevel.LINEARIZABLE), barrier::fail);
         return ready.future();
     }
 
-    /**
-     * Whether this replica has applied, since it was opened, all that was committed at some moment
-     * since: its own commit index runs after the group's, and says nothing of that. It is found out
-     * from the first time on that somebody wants to know.
-     */
-    boolean hasCaughtUp() {
-        if (!caughtUp && asksWhetherCaughtUp.compareAndSet(false, true)) {
-            // Nobody waits for its end when the group is closed.
-            PendingBytes uncounted = new PendingBytes(new LongAdder(), () -> 1);
-            CompletableFuture<Long> unused =
-                    barrier(uncounted)
-                            .whenComplete(
-                                    (index, why) -> {
-                                        caughtUp = why == null || isWitness(why);
-                                        asksWhetherCaughtUp.set(false);
-                                    });
-        }
-        return caughtUp;
+    /** Starts a linearizable read that has no query and no deadline. */
+    void barrier(ClientFuture<Long> ready, PendingBytes counted) {
+        PendingRead barrier =
+                new PendingRead(null, host.clock().nanoTime(), Long.MAX_VALUE, ready, counted);
+        life.ask(false, open -> open.requests.read(barrier, ReadLevel.LINEARIZABLE), barrier::fail);
     }
 
-    private static boolean isWitness(Throwable why) {
-        return why instanceof NotDone notDone && notDone.reason() == NotDone.Reason.WITNESS;
+    CatchUpCheck catchUp() {
+        return catchUp;
     }
 
     /** Takes nothing more, and stops the replica when what was accepted has ended. */
@@ -339,9 +327,10 @@ public final class GroupHandle {
 
     /** Completes once the replica has stopped and nothing calls its state machine any more. */
     public CompletableFuture<Void> stopped() {
-        CompletableFuture<Void> told = new CompletableFuture<>();
+        PendingCall<Void> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY_END);
+        CompletableFuture<Void> told = call.future();
         CompletableFuture<Void> unusedEnd =
-                life.idle().whenComplete((done, why) -> callbacks.execute(() -> end(told, why)));
+                life.idle().whenComplete((done, why) -> call.deliver(() -> end(told, why)));
         return told;
     }
 

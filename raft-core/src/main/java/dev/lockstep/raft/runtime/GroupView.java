@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ public final class GroupView {
     private volatile long unappliedBytes;
     private volatile int pendingProposals;
     private volatile long snapshotIndex;
+    private volatile @Nullable String noLeaderCause;
 
     /** Role, term, leader and fault of one moment. */
     public record Part(Role role, long term, @Nullable ReplicaId leader, @Nullable Fault fault) {}
@@ -121,6 +123,17 @@ public final class GroupView {
         long snapshot = core.snapshotIndex();
         if (snapshotIndex != snapshot) {
             snapshotIndex = snapshot;
+        }
+    }
+
+    /** Returns why no leader is known, or null if there is one or the cause is unknown. */
+    @Nullable String noLeaderCause() {
+        return noLeaderCause;
+    }
+
+    void noLeaderCause(@Nullable String cause) {
+        if (!Objects.equals(noLeaderCause, cause)) {
+            noLeaderCause = cause;
         }
     }
 

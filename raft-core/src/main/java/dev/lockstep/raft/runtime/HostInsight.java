@@ -107,7 +107,7 @@ public final class HostInsight {
         }
         List<String> notLive = new ArrayList<>();
         List<String> notReady = new ArrayList<>();
-        for (LoopWatch.Stalled stalled : watch.look()) {
+        for (LoopWatch.Stalled stalled : watch.stalled()) {
             if (!ApplyLoops.isOne(stalled.loop())) { // it holds up its group, and no other
                 notReady.add(stalled.toString());
             }
@@ -153,7 +153,7 @@ public final class HostInsight {
         if (unapplied > mostUnapplied) {
             return "has " + unapplied + " committed entries to apply";
         }
-        return group.hasCaughtUp()
+        return group.catchUp().hasCaughtUp()
                 ? null
                 : "hasn't applied yet all that was committed when it was opened";
     }

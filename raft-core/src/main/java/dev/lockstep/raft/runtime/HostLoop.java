@@ -56,6 +56,7 @@ final class HostLoop {
     private final List<GroupTurn> due = new ArrayList<>();
     private final Hearing hearing = new Hearing(this);
     private volatile EventLoop loop = NotStarted.LOOP;
+    private volatile @Nullable EventLoop transportLoop;
     private volatile String name = "";
     private @Nullable LogWriter writer;
     private final HostWatch watch;
@@ -100,6 +101,7 @@ final class HostLoop {
     void start(String name, EventLoop loop, @Nullable LogWriter writer) {
         this.name = name;
         this.writer = writer;
+        this.transportLoop = transport.loop();
         this.loop = loop;
         scheduledNanos = isMeasured ? clock.nanoTime() : 0;
         loop.execute(this::runMailbox);
@@ -125,6 +127,12 @@ final class HostLoop {
     /** The same after a time, unless the loop has ended then. */
     void after(long nanos, Runnable task) {
         EventLoop.Cancellation unused = at(clock.nanoTime() + nanos, task);
+    }
+
+    /** Returns whether the caller runs on the loop that the transport lends to this host. */
+    boolean inTransportLoop() {
+        EventLoop lent = transportLoop;
+        return lent != null && lent.inLoop();
     }
 
     Clock clock() {

@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Sees that the loops of a host turn. Now and then each is given a task that only says that it
  * came; one that hasn't come after the bound is in a loop that something blocks, and the thread's
- * stack names it. There is no thread for this: the end loop looks, and so does whoever asks for the
- * host's health again and again, which finds a blocked end loop too.
+ * stack names it. The end loop runs the probes, and the other loops take over while it is blocked.
+ * Health checks only read the result.
  */
 final class LoopWatch {
     private static final Logger LOG = LoggerFactory.getLogger(LoopWatch.class);
@@ -33,11 +33,8 @@ final class LoopWatch {
     private final ReentrantLock looking = new ReentrantLock();
     private @Nullable EventLoop end;
 
-    /** When the end loop looked, which it does again and again. */
+    /** When the loops were last probed. */
     private volatile long lookedNanos;
-
-    /** Whether it is known that it didn't look again in time. */
-    private volatile boolean late;
 
     private volatile boolean closed;
 
@@ -111,59 +108,65 @@ final class LoopWatch {
         end = loop;
         lookedNanos = clock.nanoTime();
         beats.forEach(beat -> beat.ask(lookedNanos)); // their threads are known from then on
-        lookAgain();
+        beats.forEach(beat -> lookAgain(beat.loop));
     }
 
     void close() {
         closed = true;
     }
 
-    private void lookAgain() {
-        if (!closed && end != null) {
+    private void lookAgain(EventLoop loop) {
+        if (!closed) {
             EventLoop.Cancellation unused =
-                    end.at(clock.nanoTime() + boundNanos / 2, this::lookInLoop);
+                    loop.at(clock.nanoTime() + boundNanos / 2, () -> lookIn(loop));
         }
     }
 
-    private void lookInLoop() {
-        List<Stalled> unused = look();
-        lookedNanos = clock.nanoTime();
-        late = false;
-        lookAgain();
+    private void lookIn(EventLoop loop) {
+        lookAgain(loop);
+        long now = clock.nanoTime();
+        if (closed || (loop != end && now - lookedNanos < boundNanos * 3 / 4)) {
+            return;
+        }
+        if (wasPaused(lookedNanos, now)) {
+            beats.forEach(beat -> beat.askedNanos = now);
+        }
+        lookedNanos = now;
+        beats.forEach(beat -> beat.ask(now));
+        if (looking.tryLock()) { // a listener may be blocking the thread that holds it
+            try {
+                for (Beat beat : beats) {
+                    long nanos = beat.stalledNanos(now);
+                    if (nanos >= boundNanos) {
+                        tell(beat, nanos, now);
+                    }
+                }
+            } finally {
+                looking.unlock();
+            }
+        }
     }
 
-    /** Asks every loop, and tells of those that were asked before and haven't turned. */
-    List<Stalled> look() {
+    /**
+     * If no loop has probed for this long, the whole process was paused and no loop is at fault.
+     */
+    private boolean wasPaused(long probedNanos, long now) {
+        return now - probedNanos > 2 * boundNanos;
+    }
+
+    /** Returns the loops that are blocked. Has no side effects; any thread may call it. */
+    List<Stalled> stalled() {
         List<Stalled> stalled = new ArrayList<>();
         if (end == null || closed) {
             return stalled; // nothing can block in a simulation
         }
+        long probedNanos = lookedNanos;
         long now = clock.nanoTime();
-        if (!looking.tryLock()) { // another looks right now, or can't get its word out
-            for (Beat beat : beats) {
-                long nanos = beat.stalledNanos(now);
-                if (nanos >= boundNanos) {
-                    stalled.add(new Stalled(beat.name, beat.isVital, nanos));
-                }
+        for (Beat beat : beats) {
+            long nanos = beat.stalledNanos(wasPaused(probedNanos, now) ? probedNanos : now);
+            if (nanos >= boundNanos) {
+                stalled.add(new Stalled(beat.name, beat.isVital, nanos));
             }
-            return stalled;
-        }
-        try {
-            if (!late && now - lookedNanos > 2 * boundNanos) {
-                // Perhaps the whole process was stopped, so all of them may be about to answer.
-                late = true;
-                beats.forEach(beat -> beat.askedNanos = now);
-            }
-            for (Beat beat : beats) {
-                long nanos = beat.stalledNanos(now);
-                if (nanos >= boundNanos) {
-                    stalled.add(new Stalled(beat.name, beat.isVital, nanos));
-                    tell(beat, nanos, now);
-                }
-                beat.ask(now);
-            }
-        } finally {
-            looking.unlock();
         }
         return stalled;
     }
@@ -179,11 +182,14 @@ final class LoopWatch {
         String stack = stackOf(beat.thread);
         LOG.warn(
                 "Loop {} has not turned for {} ms; what blocks it holds up everything behind"
-                        + " it{}:\n"
+                        + " it{}{}:\n"
                         + "{}",
                 beat.name,
                 nanos / 1_000_000,
                 beat.untold == 0 ? "" : " (" + beat.untold + " times seen since last told)",
+                beat.loop == end
+                        ? ". Callbacks that block need RaftHost.Builder.callbacks(...)"
+                        : "",
                 stack);
         beat.told = true;
         beat.toldNanos = now;

@@ -59,7 +59,8 @@ public final class OperatorHandle {
      */
     public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
         long untilNanos = group.deadlineNanos();
-        return ask(true, (open, who) -> open.requests.transfer(target, untilNanos, who));
+        return ask(
+                quorumCall(), true, (open, who) -> open.requests.transfer(target, untilNanos, who));
     }
 
     /** The same, unless that voter couldn't take over at once, or the members are changing. */
@@ -96,17 +97,43 @@ public final class OperatorHandle {
 
     /** Takes a snapshot of what this replica has applied; completes with its index. */
     public CompletableFuture<Long> snapshot() {
-        return ask(false, (open, who) -> open.requests.snapshot(who));
+        PendingCall<Long> call = newCall();
+        return ask(
+                call,
+                false,
+                (open, who) -> {
+                    if (!open.core.self().isWitness()
+                            && open.core.snapshotIndex() < open.applying.handedIndex()) {
+                        call.routed(PendingCall.Route.CORE_APPLY_END);
+                    }
+                    open.requests.snapshot(who);
+                });
     }
 
     /** Changes who belongs to the group; fails when this replica doesn't lead. */
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
         long untilNanos = group.deadlineNanos();
-        return ask(true, (open, who) -> open.requests.change(change, untilNanos, who));
+        return ask(
+                quorumCall(), true, (open, who) -> open.requests.change(change, untilNanos, who));
+    }
+
+    private <T> PendingCall<T> newCall() {
+        return new PendingCall<>(group, PendingCall.Route.CORE_END);
+    }
+
+    private <T> PendingCall<T> quorumCall() {
+        PendingCall<T> call = newCall();
+        call.needsQuorum();
+        return call;
     }
 
     private <T> CompletableFuture<T> ask(
             boolean hasDeadline, BiConsumer<Replica, Waiter<T>> question) {
+        return ask(newCall(), hasDeadline, question);
+    }
+
+    private <T> CompletableFuture<T> ask(
+            PendingCall<T> call, boolean hasDeadline, BiConsumer<Replica, Waiter<T>> question) {
         NotDone over = group.life().ended();
         if (over != null) {
             return CompletableFuture.failedFuture(over);
@@ -115,7 +142,7 @@ public final class OperatorHandle {
             waiters.decrementAndGet();
             return CompletableFuture.failedFuture(tooManyWait());
         }
-        Waiter<T> who = new Waiter<>(group.callbacks());
+        Waiter<T> who = new Waiter<>(call.future(), call::deliver);
         CompletableFuture<T> unusedEnd =
                 who.future().whenComplete((answer, why) -> waiters.decrementAndGet());
         group.life().ask(hasDeadline, open -> question.accept(open, who), who::fail);

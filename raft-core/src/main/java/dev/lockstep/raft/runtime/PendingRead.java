@@ -25,7 +25,6 @@ final class PendingRead {
     private boolean isAnswered;
 
     private final ClientFuture<?> answer;
-    private final Callbacks callbacks;
     private final PendingBytes pendingBytes;
     private final AtomicBoolean ended = new AtomicBoolean();
 
@@ -40,13 +39,11 @@ final class PendingRead {
             long begunNanos,
             long deadlineNanos,
             ClientFuture<?> answer,
-            Callbacks callbacks,
             PendingBytes pendingBytes) {
         this.question = question;
         this.begunNanos = begunNanos;
         this.deadlineNanos = deadlineNanos;
         this.answer = answer;
-        this.callbacks = callbacks;
         this.pendingBytes = pendingBytes;
     }
 
@@ -58,8 +55,13 @@ final class PendingRead {
 
     /** It is asked for anew, whatever was answered before. In the host's loop. */
     void begins() {
+        routed(PendingCall.Route.CORE_APPLY);
         isAnswered = false;
         check = null;
+    }
+
+    void routed(PendingCall.Route route) {
+        answer.call().routed(route);
     }
 
     boolean isAnswered() {
@@ -83,6 +85,7 @@ final class PendingRead {
         int before = holders.get();
         while (!hasEnded() && before > 0) {
             if (holders.compareAndSet(before, before + 1)) {
+                routed(PendingCall.Route.APPLY);
                 return true;
             }
             before = holders.get();
@@ -100,14 +103,14 @@ final class PendingRead {
     /** Called in the apply loop. */
     void complete(long index, Payload result) {
         if (end()) {
-            callbacks.fromLoop(() -> answer.complete(index, result));
+            answer.call().deliverFromLoop(() -> answer.complete(index, result));
         }
     }
 
     /** May be called by any thread. */
     void fail(NotDone why) {
         if (end()) {
-            callbacks.execute(() -> answer.fail(why));
+            answer.call().deliver(() -> answer.fail(why));
         }
     }
 

@@ -146,6 +146,7 @@ final class Proposals {
         if (!proposal.repeatable) {
             proposal.forgetPayload(); // it stands in the log
         }
+        proposal.completion.routed(PendingCall.Route.CORE_APPLY);
         admitted.addLast(new Admitted(at, proposal));
     }
 
@@ -200,6 +201,7 @@ final class Proposals {
         }
         if (sent) {
             proposal.exposed = true;
+            proposal.completion.routed(PendingCall.Route.CORE_END);
             forwarded.add(leader, proposal, nowNanos);
         } else {
             waiting.addLast(proposal);
@@ -250,6 +252,7 @@ final class Proposals {
 
     private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> endLoop) {
         end(proposal);
+        proposal.completion.routed(PendingCall.Route.END);
         endLoop.accept(() -> proposal.completion.done(reply.index(), reply.result()));
     }
 
@@ -288,6 +291,7 @@ final class Proposals {
                 Admitted next = admitted.removeFirst();
                 if (next.at().term() == entry.term()) {
                     found[i] = next.proposal();
+                    next.proposal().completion.routed(PendingCall.Route.APPLY);
                 } else {
                     notDone(
                             next.proposal(),
@@ -362,7 +366,7 @@ final class Proposals {
         return oldest == null ? Long.MAX_VALUE : oldest.deadlineNanos;
     }
 
-    void expire(long nowNanos) {
+    void expire(long nowNanos, @Nullable String noLeaderCause) {
         Proposal oldest = unfinished.oldest();
         while (oldest != null && oldest.deadlineNanos <= nowNanos) {
             if (oldest.exposed) {
@@ -370,15 +374,19 @@ final class Proposals {
                 finish(
                         oldest,
                         new OutcomeUnknown(
-                                "no result before the deadline; the command may still take"
-                                        + " effect"));
+                                NoLeaderCause.append(
+                                        "no result before the deadline; the command may still take"
+                                                + " effect",
+                                        noLeaderCause)));
             } else {
                 finish(
                         oldest,
                         new NotDone(
                                 NotDone.Reason.NO_LEADER,
-                                "no leader could be reached before the deadline; nothing was"
-                                        + " done"));
+                                NoLeaderCause.append(
+                                        "no leader could be reached before the deadline; nothing was"
+                                                + " done",
+                                        noLeaderCause)));
             }
             oldest = unfinished.oldest();
         }

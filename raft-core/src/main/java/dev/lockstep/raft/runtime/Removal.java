@@ -10,7 +10,6 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +19,9 @@ final class Removal {
     private final boolean evenOfMember;
     private final LogStore store;
     private final LogWriter writer;
-    private final Executor callbacks;
+    private final PendingCall<Void> call;
     private final Runnable over;
-    private final CompletableFuture<Void> future = new CompletableFuture<>();
+    private final CompletableFuture<Void> future;
 
     /** Whether it was begun, or given up before. */
     private final AtomicBoolean decided = new AtomicBoolean();
@@ -37,13 +36,14 @@ final class Removal {
             boolean evenOfMember,
             LogStore store,
             LogWriter writer,
-            Executor callbacks,
+            Callbacks callbacks,
             Runnable over) {
         this.group = group;
         this.evenOfMember = evenOfMember;
         this.store = store;
         this.writer = writer;
-        this.callbacks = callbacks;
+        this.call = new PendingCall<>(callbacks, null);
+        this.future = call.future();
         this.over = over;
     }
 
@@ -135,7 +135,7 @@ final class Removal {
     }
 
     private void end(@Nullable RaftException why) {
-        callbacks.execute(
+        call.deliver(
                 () -> {
                     if (why == null) {
                         future.complete(null);

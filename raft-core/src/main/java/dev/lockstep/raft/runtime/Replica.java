@@ -52,6 +52,7 @@ final class Replica {
     final Answers answers;
     final RaftOptions options;
     final Announcer announcer;
+    final PeerListCheck peerList;
     final GroupView view;
     final ReplicaSnapshots snapshots;
     final ReplicaWrites writes;
@@ -109,6 +110,7 @@ final class Replica {
         this.options = options;
         this.view = handle.view();
         this.announcer = new Announcer(group, core.self(), view, listener, handle.log());
+        this.peerList = new PeerListCheck(core, handle);
         this.writes = new ReplicaWrites(group, this, core, host, turn);
         this.sleeper = new Sleeper(this, core, host, announcer);
         this.alarm = new Alarm(turn, () -> step(Event.Wake.INSTANCE));
@@ -118,12 +120,7 @@ final class Replica {
                         : new ReplicaMeter(group, host.clock(), host.metrics());
         this.administration =
                 new Administration(
-                        host,
-                        options,
-                        core.self(),
-                        this::step,
-                        messages::sendSoon,
-                        view::configuration);
+                        host, options, core.self(), this::step, messages::sendSoon, view);
         this.copies = new Copies();
         this.answers = new Answers(host, turn, options, core::term, messages::sendSoon);
         this.proposals =
@@ -342,6 +339,7 @@ final class Replica {
         sleeper.look(); // it may have stopped while its effects were drained
         arm(now);
         writes.endOfTurn();
+        view.noLeaderCause(NoLeaderCause.of(core, view, host.replicas()));
     }
 
     /**
@@ -383,10 +381,12 @@ final class Replica {
     private void expire(long now) {
         proposals.giveUpSilent(now);
         if (proposals.deadlineNanos() <= now) {
-            proposals.expire(now);
+            proposals.expire(now, view.noLeaderCause());
         }
         if (!reads.isEmpty() && reads.deadlineNanos() <= now) {
-            reads.expire(now, PendingRead::fail);
+            reads.expire(
+                    now,
+                    (read, why) -> read.fail(NoLeaderCause.explain(why, view.noLeaderCause())));
         }
     }
 
@@ -470,10 +470,14 @@ final class Replica {
     /** Ends what waits here and takes part in nothing any more, whatever is thrown meanwhile. */
     void close() {
         try {
+            String cause = view.noLeaderCause();
             NotDone why =
                     new NotDone(
                             NotDone.Reason.CLOSED,
-                            "group " + group + " was closed on this host; nothing was done");
+                            "group "
+                                    + group
+                                    + " was closed on this host; nothing was done"
+                                    + (cause == null ? "" : ". It had no leader: " + cause));
             reads.endAll(read -> read.fail(why));
             end(why);
             if (leads()) { // nobody took over: the others needn't wait until they miss this one

@@ -154,6 +154,7 @@ final class ReplicaEffects implements Effect.Runner {
                 new Configuration(effect.index(), effect.membership(), effect.committed());
         replica.announcer.configurationChanged(now);
         replica.administration.configurationIs(now);
+        replica.peerList.configurationChanged(now);
     }
 
     @Override
@@ -187,6 +188,9 @@ final class ReplicaEffects implements Effect.Runner {
         replica.reads.askAgain(Long.MAX_VALUE); // the former leader's answer may never come
         retryNanos = replica.host.clock().nanoTime(); // what waited is offered at once
         replica.announcer.roleChanged(role, effect.term(), leader);
+        if (leader != null) {
+            replica.handle.catchUp().leaderKnown();
+        }
         replica.administration.leaderIs(role, leader);
     }
 

@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
@@ -95,6 +96,9 @@ final class ReplicaMessages {
                 replica.meter.received(from, message);
             }
             replica.step(new Event.Received(from, message));
+            if (message instanceof FoundingState state) {
+                replica.peerList.received(from.node(), state);
+            }
         }
     }
 

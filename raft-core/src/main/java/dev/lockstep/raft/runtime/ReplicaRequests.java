@@ -12,10 +12,15 @@ import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What clients and operators of this host ask of one replica. In the host's loop only. */
 final class ReplicaRequests {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRequests.class);
+
     private final Replica replica;
+    private boolean watchingWait;
 
     ReplicaRequests(Replica replica) {
         this.replica = replica;
@@ -29,6 +34,7 @@ final class ReplicaRequests {
 
     void read(PendingRead read, ReadLevel level) {
         if (replica.core.self().isWitness() && read.question == null) {
+            read.routed(PendingCall.Route.CORE_END);
             Waiter<NodeId> known = new Waiter<>(replica.handle.callbacks().endLoop());
             CompletableFuture<NodeId> unusedEnd =
                     known.future()
@@ -60,6 +66,9 @@ final class ReplicaRequests {
             replica.applier.query(read);
         } else {
             replica.reads.add(read, level);
+            if (read.question == null) {
+                warnIfStillWaiting();
+            }
             replica.endIfStopped();
         }
         replica.turn.touch(); // so that its deadline is watched
@@ -69,10 +78,33 @@ final class ReplicaRequests {
         ReplicaId leader = replica.effects.leader();
         if (leader == null) {
             replica.administration.awaitLeader(who);
+            warnIfStillWaiting();
         } else {
             who.succeed(leader.node());
         }
         replica.endIfStopped();
+    }
+
+    /** Logs the cause for calls that have no deadline, and so no exception to carry it. */
+    private void warnIfStillWaiting() {
+        if (!watchingWait && replica.effects.leader() == null) {
+            watchingWait = true;
+            // The timer must not keep a closed replica and its state machine reachable.
+            GroupHandle group = replica.handle;
+            replica.host.after(
+                    replica.options.proposalTimeout().toNanos(),
+                    () ->
+                            group.life()
+                                    .ask(false, open -> open.requests.warnOfWait(), closed -> {}));
+        }
+    }
+
+    private void warnOfWait() {
+        watchingWait = false;
+        String cause = replica.view.noLeaderCause();
+        if (cause != null) {
+            replica.log().warn(LOG, "{} is waiting for a leader: {}", replica.group, cause);
+        }
     }
 
     void awaitVoter(NodeId node, Waiter<Configuration> who) {
@@ -107,7 +139,10 @@ final class ReplicaRequests {
         long id = replica.handle.drawId();
         ReplicaId leader = replica.effects.leader();
         if (leader == null || !replica.messages.send(leader, new CountCopies(id, index))) {
-            who.fail(Copies.unanswered());
+            who.fail(
+                    NoLeaderCause.explain(
+                            Copies.unanswered(),
+                            NoLeaderCause.of(replica.core, replica.view, replica.host.replicas())));
             return;
         }
         replica.turn.touch(); // so that the network is flushed

@@ -29,6 +29,11 @@ final class SessionCompletion implements Completion {
     }
 
     @Override
+    public void routed(PendingCall.Route route) {
+        next.routed(route);
+    }
+
+    @Override
     public void done(long index, Payload result) {
         SessionAnswer answer;
         try {

@@ -46,8 +46,8 @@ public final class SessionHandle {
     }
 
     static <S> CompletableFuture<S> open(GroupHandle group, Function<SessionHandle, S> form) {
-        ClientFuture<Payload> asked = new ClientFuture<>((at, index) -> index);
-        CompletableFuture<S> opened = new CompletableFuture<>();
+        ClientFuture<Payload> asked = group.proposalFuture((at, index) -> index);
+        CompletableFuture<S> opened = asked.future().newIncompleteFuture();
         // Ids begin anywhere and count; so do nonces, which need be different in different clients.
         long nonce = group.drawId();
         whenEnded(
@@ -84,7 +84,7 @@ public final class SessionHandle {
     }
 
     public CompletableFuture<Payload> propose(Payload command) {
-        ClientFuture<Payload> future = new ClientFuture<>((index, answer) -> answer);
+        ClientFuture<Payload> future = group.proposalFuture((index, answer) -> answer);
         Completion completion = group.completionOf(future);
         SessionCommand numbered;
         synchronized (this) {
@@ -134,6 +134,11 @@ public final class SessionHandle {
         Numbered(Completion next, long sequence) {
             this.next = next;
             this.sequence = sequence;
+        }
+
+        @Override
+        public void routed(PendingCall.Route route) {
+            next.routed(route);
         }
 
         @Override
@@ -223,7 +228,7 @@ public final class SessionHandle {
             Supplier<SessionChange> change,
             long patienceNanos,
             Consumer<@Nullable Throwable> then) {
-        ClientFuture<Payload> answer = new ClientFuture<>((index, done) -> done);
+        ClientFuture<Payload> answer = group.proposalFuture((index, done) -> done);
         whenEnded(
                 answer,
                 (done, why) -> {

@@ -19,6 +19,9 @@ final class UsersExecutor implements Executor {
     /** One that is full refuses thousands in a second. */
     private static final long PAUSE_NANOS = 30_000_000_000L;
 
+    /** The application's executor, while the current thread runs a callback for it. */
+    private static final ThreadLocal<@Nullable Executor> CURRENT = new ThreadLocal<>();
+
     private final Executor users;
     private final Supplier<EventLoop> begin;
     private final Clock clock;
@@ -44,13 +47,28 @@ final class UsersExecutor implements Executor {
     }
 
     @Override
-    public void execute(Runnable telling) {
+    public void execute(Runnable callback) {
+        Runnable telling = () -> runMarked(callback);
         try {
             users.execute(telling);
         } catch (Throwable e) {
             tell(e);
             runRefused(telling);
         }
+    }
+
+    private void runMarked(Runnable callback) {
+        Executor outer = CURRENT.get();
+        CURRENT.set(users);
+        try {
+            callback.run();
+        } finally {
+            CURRENT.set(outer);
+        }
+    }
+
+    boolean isRunningOnCurrentThread() {
+        return users.equals(CURRENT.get());
     }
 
     private void runRefused(Runnable telling) {

@@ -159,11 +159,11 @@ class ApplierTest {
     }
 
     private CompletableFuture<Stamped> stampedQuery(String question) {
-        ClientFuture<Stamped> answer = new ClientFuture<>(Stamped::new);
+        ClientFuture<Stamped> answer =
+                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         Payload asked = Payload.of(question);
         applier.query(
-                new PendingRead(
-                        asked, 0, 0, answer, HERE, new PendingBytes(new LongAdder(), () -> 1)));
+                new PendingRead(asked, 0, 0, answer, new PendingBytes(new LongAdder(), () -> 1)));
         return answer.future();
     }
 
@@ -239,14 +239,14 @@ class ApplierTest {
         Lease lease = new Lease(200, 0);
         List<String> again = new ArrayList<>();
         for (long at : new long[] {199, 200}) {
-            ClientFuture<Stamped> answer = new ClientFuture<>(Stamped::new);
+            ClientFuture<Stamped> answer =
+                    new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
             PendingRead read =
                     new PendingRead(
                             Payload.of("?"),
                             0,
                             0,
                             answer,
-                            HERE,
                             new PendingBytes(new LongAdder(), () -> 1));
             read.check = new LeaseCheck(lease, clock, () -> again.add("asked at " + at));
             applier.query(read);
@@ -262,10 +262,12 @@ class ApplierTest {
         long weight = Entry.OVERHEAD_BYTES + 1;
         PendingBytes pending = new PendingBytes(new LongAdder(), () -> 1);
         pending.add(2 * weight);
-        ClientFuture<Stamped> late = new ClientFuture<>(Stamped::new);
-        ClientFuture<Stamped> inTime = new ClientFuture<>(Stamped::new);
-        PendingRead ended = new PendingRead(Payload.of("!"), 0, 0, late, HERE, pending);
-        PendingRead read = new PendingRead(Payload.of("?"), 0, 0, inTime, HERE, pending);
+        ClientFuture<Stamped> late =
+                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
+        ClientFuture<Stamped> inTime =
+                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
+        PendingRead ended = new PendingRead(Payload.of("!"), 0, 0, late, pending);
+        PendingRead read = new PendingRead(Payload.of("?"), 0, 0, inTime, pending);
         applier.query(ended);
         applier.query(read);
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
@@ -284,7 +286,11 @@ class ApplierTest {
         pending.add(Entry.OVERHEAD_BYTES + 1);
         PendingRead ended =
                 new PendingRead(
-                        Payload.of("!"), 0, 0, new ClientFuture<>(Stamped::new), HERE, pending);
+                        Payload.of("!"),
+                        0,
+                        0,
+                        new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new),
+                        pending);
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
         assertThat(pending.get()).isZero();
         applier.query(ended);
@@ -430,8 +436,9 @@ class ApplierTest {
     @Test
     void aQueryWhoseExceptionCannotBePrintedEndsAndWeighsNothingMore() {
         PendingBytes pending = new PendingBytes(new LongAdder(), () -> 1);
-        ClientFuture<Stamped> answer = new ClientFuture<>(Stamped::new);
-        PendingRead bad = new PendingRead(Payload.of("worse"), 0, 0, answer, HERE, pending);
+        ClientFuture<Stamped> answer =
+                new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
+        PendingRead bad = new PendingRead(Payload.of("worse"), 0, 0, answer, pending);
         pending.add(bad.weightBytes());
         applier.query(bad);
         loop.runAll();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** Keeps what one class logs, with its context, and out of the log of the tests. */
-final class LoggedLines implements AutoCloseable {
+public final class LoggedLines implements AutoCloseable {
     private final Logger log;
     private final @Nullable Level before;
     private final ListAppender<ILoggingEvent> lines =
@@ -22,12 +22,25 @@ final class LoggedLines implements AutoCloseable {
             };
 
     LoggedLines(Class<?> logging) {
+        this(logging.getName());
+    }
+
+    public LoggedLines(String logging) {
         log = (Logger) LoggerFactory.getLogger(logging);
         before = log.getLevel();
         log.setLevel(Level.INFO);
         log.setAdditive(false);
         lines.start();
         log.addAppender(lines);
+    }
+
+    public List<String> warnings() {
+        synchronized (lines) {
+            return lines.list.stream()
+                    .filter(line -> line.getLevel().equals(Level.WARN))
+                    .map(ILoggingEvent::getFormattedMessage)
+                    .toList();
+        }
     }
 
     List<ILoggingEvent> all() {

@@ -60,7 +60,7 @@ class LoopWatchTest {
             turn(core, apply);
         }
         assertThat(told).isEmpty();
-        assertThat(watch.look()).isEmpty();
+        assertThat(watch.stalled()).isEmpty();
     }
 
     @Test
@@ -69,10 +69,10 @@ class LoopWatchTest {
             turn(core);
         }
         assertThat(told).containsExactly("apply-0 1000");
-        assertThat(watch.look())
+        assertThat(watch.stalled())
                 .containsExactly(new LoopWatch.Stalled("apply-0", false, 9 * SECOND / 2));
         turn(core, apply);
-        assertThat(watch.look()).isEmpty();
+        assertThat(watch.stalled()).isEmpty();
     }
 
     @Test
@@ -91,7 +91,7 @@ class LoopWatchTest {
     void aWholeProcessThatWasStoppedIsNotTakenForABlockedLoop() {
         turn(); // all were asked
         nowNanos += 60 * SECOND;
-        assertThat(watch.look()).as("who asks for health comes first").isEmpty();
+        assertThat(watch.stalled()).as("who asks for health comes first").isEmpty();
         end.fireTimers();
         assertThat(told).isEmpty();
         core.runAll();
@@ -101,14 +101,14 @@ class LoopWatchTest {
     }
 
     @Test
-    void aBlockedEndLoopIsSeenByWhoeverAsksAgain() {
-        nowNanos += 10 * SECOND; // in which it should have looked
-        assertThat(watch.look()).as("the process may have been stopped").isEmpty();
-        core.runAll();
-        apply.runAll();
-        nowNanos += 10 * SECOND;
-        assertThat(watch.look()).containsExactly(new LoopWatch.Stalled("end", true, 10 * SECOND));
-        assertThat(told).containsExactly("end 10000");
+    void blockedEndLoopIsReportedByTheFirstCheck() {
+        for (int i = 0; i < 20; i++) {
+            nowNanos += SECOND / 2;
+            core.fireTimers();
+            apply.runAll();
+        }
+        assertThat(told).containsExactly("end 1000");
+        assertThat(watch.stalled()).containsExactly(new LoopWatch.Stalled("end", true, 9 * SECOND));
     }
 
     @Test
@@ -117,7 +117,7 @@ class LoopWatchTest {
         turn();
         turn();
         turn();
-        assertThat(watch.look()).isEmpty();
+        assertThat(watch.stalled()).isEmpty();
         assertThat(told).isEmpty();
         assertThat(core.isIdle()).isTrue();
     }

@@ -133,7 +133,7 @@ class ProposalsTest {
         proposals.finished(found);
         assertThat(pendingBytes.get()).isZero();
         assertThat(proposals.deadlineNanos()).isEqualTo(Long.MAX_VALUE);
-        proposals.expire(1_000);
+        proposals.expire(1_000, null);
         assertThat(ends).as("the applier tells the end").isEmpty();
     }
 
@@ -153,9 +153,9 @@ class ProposalsTest {
         add(1, 100);
         offer();
         proposals.refused(Effect.Refused.Reason.NO_LEADER, 0);
-        proposals.expire(99);
+        proposals.expire(99, null);
         assertThat(ends).isEmpty();
-        proposals.expire(100);
+        proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
         assertThat(proposals.isWaiting()).isFalse();
         assertThat(pendingBytes.get()).isZero();
@@ -168,7 +168,7 @@ class ProposalsTest {
         add(1, 100);
         offer();
         proposals.admitted(at(5, 10));
-        proposals.expire(100);
+        proposals.expire(100, null);
         assertThat(ends).containsExactly("1 unknown");
         proposals.leadershipLost(0);
         assertThat(ends).as("told once").hasSize(1);
@@ -180,7 +180,7 @@ class ProposalsTest {
         add(1, 100);
         offer();
         proposals.forwarded(LEADER, true, 0);
-        proposals.expire(100);
+        proposals.expire(100, null);
         assertThat(ends).containsExactly("1 unknown");
         reply(LEADER, 1, Outcome.DONE);
         assertThat(ends).as("told once").hasSize(1);
@@ -193,7 +193,7 @@ class ProposalsTest {
         add(2, 200);
         add(3, 300);
         assertThat(proposals.deadlineNanos()).isEqualTo(100);
-        proposals.expire(250);
+        proposals.expire(250, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER", "2 not done NO_LEADER");
         assertThat(proposals.deadlineNanos()).isEqualTo(300);
     }
@@ -204,7 +204,7 @@ class ProposalsTest {
         offer();
         proposals.forwarded(LEADER, false, 0);
         assertThat(proposals.isWaiting()).isTrue();
-        proposals.expire(100);
+        proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
     }
 
@@ -253,7 +253,7 @@ class ProposalsTest {
         proposals.leaderChanged(OTHER, 0, 0);
         proposals.giveUpSilent(PATIENCE);
         assertThat(ends).isEmpty();
-        proposals.expire(100);
+        proposals.expire(100, null);
         assertThat(ends).containsExactly("1 not done NO_LEADER");
     }
 
@@ -410,7 +410,7 @@ class ProposalsTest {
                 .containsExactlyInAnyOrder(
                         "1 unknown", "2 unknown", "3 unknown", "4 not done CLOSED", "9 unknown");
         proposals.finished(applying);
-        proposals.expire(1_000);
+        proposals.expire(1_000, null);
         assertThat(ends).hasSize(5);
         assertThat(pendingBytes.get()).isZero();
     }

@@ -35,8 +35,8 @@ class ReadsTest {
                 Payload.of(question),
                 begunNanos,
                 deadlineNanos,
-                new ClientFuture<>(Stamped::new),
-                new Callbacks(Runnable::run, null),
+                new ClientFuture<>(
+                        new PendingCall<>(new Callbacks(Runnable::run, null), null), Stamped::new),
                 new PendingBytes(new LongAdder(), () -> 1));
     }
 

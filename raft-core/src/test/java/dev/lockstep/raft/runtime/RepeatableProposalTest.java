@@ -194,7 +194,7 @@ class RepeatableProposalTest {
         offer();
         proposals.forwarded(LEADER, true, 20);
         assertThat(reply(Outcome.NOT_LEADER)).isTrue();
-        proposals.expire(1_000);
+        proposals.expire(1_000, null);
         assertThat(ends).containsExactly("not done NO_LEADER");
         assertThat(pendingBytes.get()).isZero();
     }
@@ -232,7 +232,7 @@ class RepeatableProposalTest {
         proposals.forwarded(LEADER, true, 40);
         reply(Outcome.NOT_DONE);
         assertThat(ends).containsExactly("again");
-        proposals.expire(1_000);
+        proposals.expire(1_000, null);
         assertThat(ends).containsExactly("again", "unknown");
         assertThat(pendingBytes.get()).isZero();
     }
@@ -252,7 +252,7 @@ class RepeatableProposalTest {
         assertThat(proposals.resumeNanos()).isEqualTo(Long.MAX_VALUE);
         offer();
         proposals.refused(Effect.Refused.Reason.DISK_FULL, 200);
-        proposals.expire(1_000);
+        proposals.expire(1_000, null);
         assertThat(ends).containsExactly("again", "unknown");
         assertThat(proposals.resumeNanos()).as("nobody waits").isEqualTo(Long.MAX_VALUE);
     }
