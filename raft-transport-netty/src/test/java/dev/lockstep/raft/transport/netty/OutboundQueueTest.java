@@ -40,6 +40,34 @@ class OutboundQueueTest extends LeakChecked {
     }
 
     @Test
+    void largeFrameWaitsOnTheHeapWhenDirectMemoryIsScarce() throws Exception {
+        BoundedAllocator allocator = (BoundedAllocator) BoundedAllocator.forLimit(10 << 20);
+        StuckSocket socket = new StuckSocket();
+        socket.channel.config().setAllocator(allocator);
+        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[12 << 20]));
+        queue.offer(large);
+        queue.flush();
+        queue.offer(HEARTBEAT);
+        assertThat(allocator.metric().usedDirectMemory()).isZero();
+        assertThat(socket.givenBytes()).isEqualTo(OutboundQueue.COMMITTED_BYTES);
+        assertThat(socket.takeAll()).containsExactly(large, HEARTBEAT);
+    }
+
+    @Test
+    void failedWriteClosesTheConnectionInsteadOfLeavingAGap() {
+        StuckSocket socket = new StuckSocket();
+        socket.channel.config().setAllocator(BoundedAllocator.forLimit(10 << 20));
+        OutboundQueue queue = new OutboundQueue(socket.channel, NettyOptions.defaults());
+        queue.offer(Samples.append("n1", 1, Payload.wrap(new byte[1 << 20])));
+        queue.flush();
+        socket.given.removeFirst().release();
+        socket.promises.removeFirst().setFailure(new IllegalStateException("cannot copy"));
+        assertThat(socket.given()).isZero();
+        assertThat(socket.channel.isOpen()).isFalse();
+    }
+
+    @Test
     void smallFramesLeaveInOneBufferAndOnlyAtTheFlush() {
         OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
         for (int i = 1; i <= 50; i++) {
