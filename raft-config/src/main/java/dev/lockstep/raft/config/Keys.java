@@ -85,6 +85,7 @@ final class Keys {
 
     static final List<Key<TlsOptions>> TLS =
             List.of(
+                    key("tls.key-alias", (b, v) -> b.withKeyAlias(Values.text(v))),
                     key("tls.protocols", (b, v) -> b.withProtocols(list(v))),
                     key("tls.ciphers", (b, v) -> b.withCiphers(list(v))),
                     key("tls.reload-interval", (b, v) -> b.withReloadInterval(duration(v))));
@@ -101,7 +102,11 @@ final class Keys {
                     "transport.plaintext",
                     "tls.certificate",
                     "tls.key",
-                    "tls.trusted");
+                    "tls.trusted",
+                    "tls.key-store",
+                    "tls.key-store-password",
+                    "tls.trust-store",
+                    "tls.trust-store-password");
 
     static final List<String> ALL =
             Stream.of(

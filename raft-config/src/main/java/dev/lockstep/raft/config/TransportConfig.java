@@ -5,9 +5,9 @@ import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
     private static final String PLAINTEXT = "transport.plaintext";
+    private static final String KEY_STORE = "tls.key-store";
+    private static final String TRUST_STORE = "tls.trust-store";
 
     static TransportConfig read(Settings settings, List<PeerAddress> peers) {
         NettyOptions defaults = NettyOptions.defaults();
@@ -51,14 +53,45 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
     }
 
     private static TlsOptions credentials(Settings settings) {
-        if (!Stream.of("tls.certificate", "tls.key", "tls.trusted").allMatch(settings::has)) {
+        checkStore(settings, KEY_STORE, "tls.certificate", "tls.key");
+        checkStore(settings, TRUST_STORE, "tls.trusted");
+        String trust = settings.has(TRUST_STORE) ? TRUST_STORE : "tls.trusted";
+        TlsOptions tls;
+        if (settings.has(KEY_STORE)) {
+            tls = TlsOptions.pkcs12(path(settings, KEY_STORE), password(settings, KEY_STORE));
+        } else if (settings.has("tls.certificate") && settings.has(trust)) {
+            Path certificate = path(settings, "tls.certificate");
+            Path key = settings.get("tls.key", Values::path, certificate);
+            tls = TlsOptions.of(certificate, key, path(settings, trust));
+        } else {
             throw new IllegalArgumentException(
-                    "tls.certificate, tls.key and tls.trusted belong together; set all three");
+                    "TLS is incomplete: tls.certificate, tls.key and tls.trusted belong together."
+                            + " Set them, or tls.key-store");
         }
-        return TlsOptions.of(
-                settings.require("tls.certificate").as(Values::path),
-                settings.require("tls.key").as(Values::path),
-                settings.require("tls.trusted").as(Values::path));
+        if (settings.has(TRUST_STORE)) {
+            return tls.withTrustStore(path(settings, trust), password(settings, trust));
+        }
+        return settings.has(trust) ? tls.withTrusted(path(settings, trust)) : tls;
+    }
+
+    private static void checkStore(Settings settings, String store, String... pemAlternatives) {
+        for (String pem : pemAlternatives) {
+            if (settings.has(store) && settings.has(pem)) {
+                throw conflict(settings, store, pem);
+            }
+        }
+        if (settings.has(store + "-password") && !settings.has(store)) {
+            throw new IllegalArgumentException(
+                    settings.require(store + "-password") + " has no effect without " + store);
+        }
+    }
+
+    private static Path path(Settings settings, String key) {
+        return settings.require(key).as(Values::path);
+    }
+
+    private static char[] password(Settings settings, String store) {
+        return settings.get(store + "-password", Object::toString, "").toCharArray();
     }
 
     private static IllegalArgumentException conflict(Settings settings, String one, String other) {

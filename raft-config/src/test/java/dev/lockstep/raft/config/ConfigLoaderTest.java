@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -202,6 +203,44 @@ class ConfigLoaderTest {
             assertThatThrownBy(loader::load).hasMessageContaining("transport.plaintext=true");
             assertThat(loader.map(Map.of("transport.plaintext", true)).load().tls()).isEmpty();
         }
+    }
+
+    @Test
+    void combinesKeyStoresAndPemFiles() {
+        Path keys = Path.of("keys");
+        Path ca = Path.of("ca");
+        char[] password = "secret ".toCharArray();
+        assertThat(
+                        load(
+                                        "tls",
+                                        Map.of(
+                                                "keystore",
+                                                keys,
+                                                "keystorePassword",
+                                                "secret ",
+                                                "key-alias",
+                                                "a",
+                                                "trusted",
+                                                ca))
+                                .tls())
+                .contains(TlsOptions.pkcs12(keys, password).withKeyAlias("a").withTrusted(ca));
+        assertThat(
+                        load(
+                                        "tls",
+                                        Map.of(
+                                                "certificate",
+                                                keys,
+                                                "trust-store",
+                                                ca,
+                                                "trust-store-password",
+                                                password))
+                                .tls())
+                .contains(TlsOptions.of(keys, ca).withTrustStore(ca, password));
+        assertThatThrownBy(() -> load("tls", Map.of("key-store", keys, "key", keys)))
+                .hasMessageContaining("exclude each other");
+        assertThatThrownBy(() -> load("tls.key-store-password", "secret"))
+                .hasMessageContaining("without tls.key-store")
+                .hasMessageNotContaining("secret");
     }
 
     @Test
