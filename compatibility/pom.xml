@@ -16,6 +16,7 @@
     <description>Checks against the released version and against the environments of applications.</description>
 
     <modules>
+        <module>consumers</module>
         <module>upgrade</module>
     </modules>
 
