@@ -64,14 +64,15 @@ final class Registered {
     }
 
     DistributionSummary summary(String name, String unit, String description) {
-        double[] buckets = unit.equals("bytes") ? BYTE_BUCKETS : COUNT_BUCKETS;
-        return kept(
+        DistributionSummary.Builder builder =
                 DistributionSummary.builder(name)
                         .baseUnit(unit)
                         .description(description)
-                        .tags(tags)
-                        .serviceLevelObjectives(histograms ? buckets : null)
-                        .register(registry));
+                        .tags(tags);
+        if (histograms) {
+            builder.serviceLevelObjectives(unit.equals("bytes") ? BYTE_BUCKETS : COUNT_BUCKETS);
+        }
+        return kept(builder.register(registry));
     }
 
     Counter counter(String name, String description, String... more) {
