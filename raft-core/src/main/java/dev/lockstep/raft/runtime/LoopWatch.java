@@ -187,7 +187,7 @@ final class LoopWatch {
                 beat.name,
                 nanos / 1_000_000,
                 beat.untold == 0 ? "" : " (" + beat.untold + " times seen since last told)",
-                beat.loop == end
+                beat.loop == end || ApplyLoops.isOne(beat.name)
                         ? ". Callbacks that block need RaftHost.Builder.callbacks(...)"
                         : "",
                 stack);

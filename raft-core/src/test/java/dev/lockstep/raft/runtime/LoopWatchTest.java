@@ -111,6 +111,23 @@ class LoopWatchTest {
         assertThat(watch.stalled()).containsExactly(new LoopWatch.Stalled("end", true, 9 * SECOND));
     }
 
+    /** A leader runs callbacks on an apply loop, and a follower on the end loop. */
+    @Test
+    void warningsForLoopsThatRunCallbacksNameTheRemedy() {
+        try (LoggedLines log = new LoggedLines(LoopWatch.class.getName())) {
+            for (int i = 0; i < 10; i++) {
+                nowNanos += SECOND / 2;
+                core.fireTimers();
+            }
+            assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("Loop end") && line.contains("callbacks(...)"))
+                    .anyMatch(
+                            line ->
+                                    line.contains("Loop apply-0")
+                                            && line.contains("callbacks(...)"));
+        }
+    }
+
     @Test
     void whoIsClosedLooksNoMore() {
         watch.close();
