@@ -116,7 +116,7 @@ public final class HostInsight {
             }
         }
         if (diskFailed()) {
-            notReady.add("the disk has failed: " + writer.broken());
+            notReady.add("storage has failed: " + writer.broken());
         }
         int more = 0;
         for (GroupHandle group : groups()) {

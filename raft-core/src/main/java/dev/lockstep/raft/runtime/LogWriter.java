@@ -440,6 +440,11 @@ final class LogWriter {
     }
 
     static Fault faultOf(Throwable e) {
+        if (e instanceof OutOfMemoryError error) {
+            return new Fault(
+                    Fault.Code.STORAGE_FAILED,
+                    "a log operation failed: " + Thrown.outOfMemory(error));
+        }
         return e instanceof StorageException known
                 ? known.fault()
                 : new Fault(

@@ -112,6 +112,16 @@ final class Restoring {
     }
 
     private Fault unreadable(String which, Throwable e) {
+        if (e instanceof OutOfMemoryError error) {
+            return new Fault(
+                    Fault.Code.STORAGE_FAILED,
+                    "snapshot "
+                            + which
+                            + " of group "
+                            + group
+                            + " can't be read, so this replica has stopped: "
+                            + Thrown.outOfMemory(error));
+        }
         Fault known =
                 e instanceof StorageException named
                         ? named.fault()

@@ -23,6 +23,14 @@ final class Thrown {
         }
     }
 
+    /** Describes the error and its remedy, for the message of a fault. */
+    static String outOfMemory(OutOfMemoryError error) {
+        return "the JVM ran out of memory ("
+                + text(error)
+                + "). Acknowledged writes are safe. Raise the limit that was reached (-Xmx,"
+                + " -XX:MaxDirectMemorySize or the thread limit) and restart.";
+    }
+
     /**
      * Logs it as an error, with its stack.
      *

@@ -135,7 +135,7 @@ class HostInsightTest {
                 .containsExactly("STORAGE_FAILED");
         assertThat(health(node).isLive()).isTrue();
         assertThat(health(node).notReady())
-                .anyMatch(why -> why.contains("disk has failed"))
+                .anyMatch(why -> why.contains("storage has failed"))
                 .anyMatch(why -> why.contains("group sum has a fault"));
     }
 

@@ -214,6 +214,13 @@ class LogWriterTest {
     }
 
     @Test
+    void lackOfMemoryIsNotBlamedOnTheDisk() {
+        Fault fault = LogWriter.faultOf(new OutOfMemoryError("Java heap space"));
+        assertThat(fault.code()).isEqualTo(Fault.Code.STORAGE_FAILED);
+        assertThat(fault.message()).contains("Java heap space", "-Xmx").doesNotContain("disk");
+    }
+
+    @Test
     void manyJobsShareOneSyncInOrder() {
         add("a");
         add("b");

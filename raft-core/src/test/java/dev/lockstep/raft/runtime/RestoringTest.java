@@ -81,6 +81,23 @@ class RestoringTest {
     }
 
     @Test
+    void lackOfMemoryIsNotBlamedOnTheDisk() {
+        Store store =
+                new Store(0) {
+                    @Override
+                    public InputStream open(GroupId group, SnapshotId wanted) {
+                        throw new OutOfMemoryError("Java heap space");
+                    }
+                };
+        Fault fault =
+                new Restoring(GROUP, new Machine(false), null, new AppliedState())
+                        .from(store, META);
+        assertThat(fault).isNotNull();
+        assertThat(fault.message()).contains("Java heap space", "-Xmx").doesNotContain("disk");
+        assertThat(store.setAside).isFalse();
+    }
+
+    @Test
     void aListingThatFailsIsTheStoragesFailure() {
         Fault fault = restored(new Machine(false), -1);
         assertThat(fault).isNotNull();
@@ -139,7 +156,7 @@ class RestoringTest {
     }
 
     /** One snapshot, of which the disk reads so many bytes; -1 when it doesn't even list it. */
-    private final class Store implements SnapshotStore {
+    private class Store implements SnapshotStore {
         private final int readable;
         private boolean setAside;
 
