@@ -128,11 +128,25 @@ final class ServerConfig implements IDefaultValueProvider {
                         if (flag == null) {
                             defaults.put(name, value.trim());
                         } else {
-                            add(flag, value.trim(), key + " in " + source);
+                            String expanded = expand(value.trim());
+                            if (expanded != null) {
+                                add(flag, expanded, key + " in " + source);
+                            }
                         }
                     });
         }
         return others;
+    }
+
+    /**
+     * Expands variables such as {@code ${env:HOME}}, as picocli does for the server's own options.
+     *
+     * @return null if the whole value is an unset variable
+     */
+    private static @Nullable String expand(String value) {
+        OptionSpec option = OptionSpec.builder("--value").defaultValue(value).build();
+        CommandSpec.create().addOption(option);
+        return option.defaultValue();
     }
 
     private void add(HostFlag flag, String value, String source) {

@@ -73,6 +73,21 @@ class ServerConfigTest {
                 .isEqualTo(9);
     }
 
+    @Test
+    void expandsVariablesInTheFile() throws IOException {
+        HostConfig config =
+                load(
+                        "data=${sys:user.dir}/kv\ncluster=${sys:kv.unset:-blue}\n"
+                                + "cache-bytes=${sys:kv.unset}\nredis-port=${sys:kv.unset:-9}",
+                        Map.of());
+
+        assertThat(line.getCommandSpec().findOption("--redis-port").<Integer>getValue())
+                .isEqualTo(9);
+        assertThat(config.directory()).isEqualTo(Path.of(System.getProperty("user.dir"), "kv"));
+        assertThat(config.cluster().value()).isEqualTo("blue");
+        assertThat(config.options().cacheBytes()).isEqualTo(16 << 20);
+    }
+
     @ParameterizedTest
     @CsvSource({
         "storage.directory=y,different values",
