@@ -38,7 +38,7 @@ record KeyName(String group, String name) {
     static String nearest(String spelling) {
         String nearest = "";
         double best = Double.MAX_VALUE;
-        for (Split split : splits(spelling)) {
+        for (Split split : splits(spelling.replaceFirst("(?i)group(?=[._-])", "groups"))) {
             boolean forHost = split.group().isEmpty();
             for (String name : forHost ? Keys.ALL : Keys.PER_GROUP) {
                 String withoutSection = name.substring(name.indexOf('.') + 1);
@@ -46,6 +46,9 @@ record KeyName(String group, String name) {
                         Math.min(
                                 distance(split.rest(), fold(name)),
                                 distance(split.rest(), fold(withoutSection)));
+                if (!split.rest().isEmpty() && fold(name).startsWith(split.rest())) {
+                    distance /= 2; // probably an abbreviation
+                }
                 if (distance < best) {
                     best = distance;
                     nearest = forHost ? name : "groups." + split.group() + "." + name;

@@ -165,12 +165,24 @@ class ConfigLoaderTest {
         assertThat(config.options("web")).isEqualTo(config.options());
     }
 
+    @Test
+    void suggestsTheFullKeyForAnAbbreviation() {
+        assertThat(KeyName.nearest("tls.cert")).isEqualTo("tls.certificate");
+        assertThat(KeyName.nearest("group.orders.lease-reads"))
+                .isEqualTo("groups.orders.lease-reads");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
     void readsFilesSavedOnWindows(String charset) throws IOException {
         String text =
-                "\uFEFFstorage.directory = link/../data \r\n# C:\\dir\\\r\n"
-                        + "peers=n1=127.0.0.1:1,\\\r\n  n2=[::1]:2\r\n";
+                String.join(
+                        "\r\n",
+                        "\uFEFFstorage.directory = link/../data ",
+                        "# C:\\dir\\",
+                        "peers=n1=127.0.0.1:1,\\",
+                        "  n2=[::1]:2",
+                        "");
         HostConfig config =
                 minimal()
                         .file(Files.write(directory.resolve("config"), text.getBytes(charset)))

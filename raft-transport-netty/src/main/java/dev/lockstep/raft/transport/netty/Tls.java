@@ -132,7 +132,8 @@ final class Tls {
                             + ", and none of them is that of node "
                             + self.node()
                             + " of cluster "
-                            + self.cluster());
+                            + self.cluster()
+                            + ". Issue a certificate that names this node in its subjectAltName");
         }
         return Credentials.of(material, material.trusted(), options, provider);
     }
