@@ -93,7 +93,7 @@
         <!-- True where the environment says CI=true; tests read the system property of the same name. -->
         <lockstep.ci>false</lockstep.ci>
         <!-- JVMs that run test classes at the same time. Many tests wait more than they work. -->
-        <lockstep.forks>3</lockstep.forks>
+        <lockstep.forks>4</lockstep.forks>
         <!-- True with -Plong; tests read the system property of the same name. -->
         <lockstep.long>false</lockstep.long>
         <!-- JUnit tags: "slow" tests run with CI=true or -Plong, "long" tests with -Plong only. -->
@@ -102,6 +102,8 @@
         <argLine>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
         <!-- Test output goes to target/*-reports; the console shows failures and totals. -->
         <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+        <!-- The checks profile turns it on. -->
+        <spotless.check.skip>true</spotless.check.skip>
         <!-- Failsafe does not read skipTests. -->
         <skipTests>false</skipTests>
         <skipITs>${skipTests}</skipITs>
@@ -492,7 +494,7 @@
 
     <profiles>
         <profile>
-            <!-- Error Prone and NullAway, with CI=true or -Pchecks. They run inside Maven: see .mvn/jvm.config. -->
+            <!-- Error Prone, NullAway and Spotless, with CI=true or -Pchecks. They run inside Maven: see .mvn/jvm.config. -->
             <id>checks</id>
             <activation>
                 <property>
@@ -549,6 +551,7 @@
                 </pluginManagement>
             </build>
             <properties>
+                <spotless.check.skip>false</spotless.check.skip>
                 <!--
                   Off: MissingSummary, since Javadoc that is only @return or @throws needs no sentence that
                   repeats the name; OperatorPrecedence, since && before || needs no brackets.
@@ -651,6 +654,7 @@
                 <lockstep.long>true</lockstep.long>
                 <excludedGroups/>
                 <argLine>-XX:+UseSerialGC</argLine>
+                <lockstep.forks>2</lockstep.forks>
             </properties>
         </profile>
         <profile>

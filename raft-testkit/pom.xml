@@ -15,6 +15,11 @@
     <name>Lockstep Raft test kit</name>
     <description>A simulated network, disk, clock and process under the production runtime, with safety, liveness and linearizability checkers.</description>
 
+    <properties>
+        <!-- Simulations are bound by the CPU. -->
+        <lockstep.forks>2</lockstep.forks>
+    </properties>
+
     <dependencies>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -94,4 +99,20 @@
             </plugin>
         </plugins>
     </build>
+
+    <profiles>
+        <profile>
+            <id>ci</id>
+            <activation>
+                <property>
+                    <name>env.CI</name>
+                    <value>true</value>
+                </property>
+            </activation>
+            <properties>
+                <!-- Hundreds of seeds run long enough to gain from the optimizing compiler. -->
+                <argLine>-XX:+UseSerialGC</argLine>
+            </properties>
+        </profile>
+    </profiles>
 </project>

@@ -185,6 +185,8 @@
                 <configuration>
                     <systemPropertyVariables>
                         <io.netty.leakDetection.level>paranoid</io.netty.leakDetection.level>
+                        <!-- Tracks every buffer, but takes a stack trace only at its allocation. -->
+                        <io.netty.leakDetection.targetRecords>0</io.netty.leakDetection.targetRecords>
                     </systemPropertyVariables>
                 </configuration>
             </plugin>

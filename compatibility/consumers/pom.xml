@@ -142,7 +142,7 @@
                         <goal>process-classes</goal>
                     </goals>
                     <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
-                    <parallelThreads>${lockstep.forks}</parallelThreads>
+                    <parallelThreads>2</parallelThreads>
                     <streamLogsOnFailures>true</streamLogsOnFailures>
                     <timeoutInSeconds>600</timeoutInSeconds>
                 </configuration>

@@ -43,13 +43,13 @@ is_built() {
 is_newest() {
     local jar
     jar=$(the_jar)
-    [ -z "$(find "$root"/pom.xml "$root"/raft-{core,storage,transport-netty,metrics-micrometer}/{pom.xml,src/main} "$here"/{pom.xml,src/main} -newer "$jar" -type f -print -quit 2>/dev/null)" ]
+    [ -z "$(find "$root"/pom.xml "$root"/raft-{core,config,storage,transport-netty,metrics-micrometer}/{pom.xml,src/main} "$here"/{pom.xml,src/main} -newer "$jar" -type f -print -quit 2>/dev/null)" ]
 }
 
 build() {
     need_build_tools
     echo "$(basename "$0"): building, which takes a minute the first time" >&2
-    (cd "$root" && mvn -B -q -Dquick -DskipTests -pl examples/kv -am package </dev/null >&2) || complain "the build failed; see above."
+    (cd "$root" && mvn -B -q -Dquick -Dmaven.test.skip=true -pl examples/kv -am package </dev/null >&2) || complain "the build failed; see above."
     is_built || complain "the build made no $here/target/example-kv-*.jar."
     touch "$(the_jar)" # Maven leaves a jar as old as it is when only what it depends on has changed
 }

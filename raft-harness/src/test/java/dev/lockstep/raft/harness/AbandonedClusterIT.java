@@ -13,11 +13,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Servers don't outlive the process that started them, however it ends. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class AbandonedClusterIT {
     private static final Path DIRECTORY = Path.of("target", "clusters", "AbandonedClusterIT");
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.lockstep.raft.harness.process.Directories;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -36,7 +37,12 @@ class DemoIT {
         assumeTrue(isBuilt, "skipped: examples/kv isn't built; use -am");
         Directories.delete(ROOT);
         Path example = Files.createDirectories(ROOT.resolve("examples/kv"));
-        for (String name : new String[] {"demo", "launch.sh", "target"}) {
+        // A copy, since the script follows links to the checkout and might rebuild it.
+        Files.copy(
+                EXAMPLE.resolve("demo"),
+                example.resolve("demo"),
+                StandardCopyOption.COPY_ATTRIBUTES);
+        for (String name : new String[] {"launch.sh", "target"}) {
             Files.createSymbolicLink(example.resolve(name), EXAMPLE.resolve(name));
         }
         ProcessBuilder demo = new ProcessBuilder(example.resolve("demo").toString(), "--check");

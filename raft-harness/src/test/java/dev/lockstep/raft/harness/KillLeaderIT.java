@@ -9,15 +9,17 @@ import dev.lockstep.raft.harness.process.ServerNode;
 import dev.lockstep.raft.harness.workload.Load;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** As many kills as {@code -Dlockstep.kills} says. */
 @Timeout(value = 2, unit = TimeUnit.HOURS) // each wait has a bound of its own
+@Tag("slow")
 class KillLeaderIT {
     private static final int KILLS =
-            Integer.getInteger("lockstep.kills", Boolean.getBoolean("lockstep.ci") ? 5 : 3);
+            Integer.getInteger("lockstep.kills", Boolean.getBoolean("lockstep.long") ? 5 : 3);
     private static final int CLIENTS_PER_NODE = 2;
     private static final long WRITES = 50;
 

@@ -16,11 +16,13 @@ import dev.lockstep.raft.harness.workload.Load;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class PausedLeaderIT {
     private static final Duration SLEEP = ServerCluster.ELECTION_TIMEOUT.multipliedBy(3);
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);

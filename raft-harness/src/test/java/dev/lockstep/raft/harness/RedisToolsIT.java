@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.harness.process.ServerNode;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The tools that come with Redis work against every node. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class RedisToolsIT {
     // Before the cluster, so that none is started in vain.
     @RegisterExtension

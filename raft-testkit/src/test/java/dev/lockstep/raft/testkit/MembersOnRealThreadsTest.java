@@ -41,6 +41,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Changes of the members as they are in production: real threads, files and sockets, and clients.
  */
 @Timeout(180)
+@Tag("slow")
 class MembersOnRealThreadsTest {
     private static final List<NodeId> FOUNDERS =
             Stream.of("n1", "n2", "n3").map(NodeId::of).toList();

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Whole clusters under the faults of their seeds; a failing test's message says how to replay it.
  */
 class RaftSimulationTest {
-    private static final int SEEDS = Boolean.getBoolean("lockstep.ci") ? 1_200 : 200;
+    private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 500;
 
     /** Disks that fail and replicas that stop are what these runs are about; nobody reads of it. */
     @BeforeAll
@@ -41,6 +41,7 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void equalSeedsTakeTheSameSteps() {
         for (long seed = 1; seed <= 20; seed++) {
             SimulationReport first = new RaftSimulation(seed).run();
@@ -52,6 +53,7 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void withoutFaultsOneLeaderServesAllAndNothingFails() {
         SimulationReport report = new RaftSimulation(1, FaultPlan.none(3)).run();
         // The minority that is left broken in the end may have the leader in it.

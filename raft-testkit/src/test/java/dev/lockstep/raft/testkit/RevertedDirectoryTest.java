@@ -29,6 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * peer's disk remembers the later one.
  */
 @Timeout(180)
+@Tag("slow")
 class RevertedDirectoryTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final RaftOptions OPTIONS =

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
@@ -90,6 +91,7 @@ class SimulationOfTest {
     }
 
     @Test
+    @Tag("slow")
     void aMachineWhoseStateIsAnotherThanItsAnswersTellIsFound() {
         SimulationOf simulation =
                 adding(
@@ -108,6 +110,7 @@ class SimulationOfTest {
     }
 
     @Test
+    @Tag("slow")
     void aMachineThatAnswersAnotherThanItShouldIsFoundByAModel() {
         Model<Long, Payload, Payload> sum =
                 new Model<>() {
@@ -144,6 +147,7 @@ class SimulationOfTest {
 
     /** Its second life answers otherwise than the first, so one kill of many is needed. */
     @Test
+    @Tag("slow")
     void aFailureIsShrunkToTheFaultsThatItNeeds() {
         int[] starts = new int[1];
         RaftSimulation simulation =

@@ -22,12 +22,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two whole nodes that speak TLS. */
 @Timeout(60)
+@Tag("slow")
 class KvNodeTlsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -15,10 +15,12 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The server as a process: how it starts, is told to stop, and fails. */
+@Tag("slow")
 class ServerProcessIT {
     private static final int SIGTERM_EXIT = 128 + 15;
     private final List<Process> started = new ArrayList<>();

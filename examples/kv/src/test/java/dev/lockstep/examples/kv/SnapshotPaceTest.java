@@ -17,12 +17,14 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node that joins takes its snapshot at the pace that it was given, and holds up nobody. */
 @Timeout(120)
+@Tag("slow")
 class SnapshotPaceTest {
     private static final int MIB = 1 << 20;
     private static final int VALUES = 30;

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -63,6 +64,7 @@ class ExplorerTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
+    @Tag("slow")
     void statesThatCountAsOneBehaveAsOne(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Scene scene = seed % 2 == 0 ? Scene.FOUR_SERVERS_CHANGE : Scene.THREE_SERVERS;

@@ -12,10 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Groups whose cores run on another thread than the one that reads from the network. */
+@Tag("slow")
 class CoreThreadsTest {
     /** More than any timeout of an election. */
     private static final Duration STANDSTILL = Duration.ofSeconds(3);

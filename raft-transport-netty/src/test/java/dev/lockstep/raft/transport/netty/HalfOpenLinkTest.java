@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A link that swallows everything is found out, and replaced. */
+@Tag("slow")
 class HalfOpenLinkTest extends LeakChecked {
     private static final NettyOptions IMPATIENT =
             TestNet.FAST
@@ -63,7 +64,6 @@ class HalfOpenLinkTest extends LeakChecked {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    @Tag("slow")
     void aLinkThatIsBusyWithOneLargeFrameIsKept(boolean isTls) throws Exception {
         NettyOptions busy = IMPATIENT.with().keepaliveTimeout(Duration.ofSeconds(1)).build();
         TestAuthority authority = new TestAuthority(folder, "authority");

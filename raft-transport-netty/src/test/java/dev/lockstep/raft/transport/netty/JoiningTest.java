@@ -14,10 +14,12 @@ import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Nodes come and move while the others run on, and are told nothing by hand. */
+@Tag("slow")
 class JoiningTest {
     @TempDir private Path folder;
     private final TestNet names = new TestNet("n1", "n2", "n3");

@@ -19,12 +19,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * One node has founded a group, two have joined, and the first comes back without its directory.
  */
+@Tag("slow")
 class LostFounderTest {
     private static final NodeId N1 = NodeId.of("n1");
 

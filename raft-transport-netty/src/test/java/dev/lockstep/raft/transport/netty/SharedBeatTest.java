@@ -20,10 +20,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two groups that one host leads, and the frames in which their followers hear of it. */
+@Tag("slow")
 class SharedBeatTest {
     private static final NodeId N1 = NodeId.of("n1");
     private static final Set<Long> BOTH =

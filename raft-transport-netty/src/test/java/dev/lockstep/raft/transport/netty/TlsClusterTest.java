@@ -13,10 +13,12 @@ import java.util.List;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whole hosts on real disks and sockets, with TLS between them. */
+@Tag("slow")
 class TlsClusterTest {
     private static final List<String> NODES = List.of("n1", "n2", "n3");
 

@@ -23,6 +23,7 @@ import javax.net.ssl.SSLException;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
@@ -151,6 +152,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void anExpiredCertificateIsRefusedAndItsSuccessorTakenWithoutARestart() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TlsOptions expired =
@@ -175,6 +177,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void certificatesAreExchangedWhileTrafficFlowsAndNobodyIsDisconnected() throws Exception {
         TlsOptions options = authority.issue("n1");
         TestHost n1 = start("n1", options);
@@ -252,6 +255,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void aCertificateOfTheFutureIsTakenOnceItIsValid() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1").withReloadInterval(Duration.ofMillis(10)));
         Instant before = n1.transport.certificateExpiry();
@@ -294,6 +298,7 @@ class TlsTest extends LeakChecked {
 
     /** One in some dozens kept a buffer for good. */
     @Test
+    @Tag("slow")
     void aHostThatClosesInTheMiddleOfAHandshakeLeaksNothing() throws Exception {
         for (int i = 0; i < 20; i++) {
             TestHost n1 = start("n1", authority.issue("n1"));
