@@ -17,6 +17,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.storage.tools;
     exports dev.lockstep.raft.core to
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.core.event to
+            dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.quorum to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime to

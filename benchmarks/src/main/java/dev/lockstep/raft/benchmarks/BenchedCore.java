@@ -1,9 +1,9 @@
 package dev.lockstep.raft.benchmarks;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.PersistToken;
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;

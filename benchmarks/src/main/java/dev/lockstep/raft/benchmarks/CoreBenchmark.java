@@ -1,7 +1,7 @@
 package dev.lockstep.raft.benchmarks;
 
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.PreVoteReply;

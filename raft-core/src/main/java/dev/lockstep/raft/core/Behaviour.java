@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;

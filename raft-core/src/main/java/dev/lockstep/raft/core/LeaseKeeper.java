@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.message.HeartbeatReply;
 import java.util.ArrayDeque;
 import java.util.Iterator;

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.model.Entry;

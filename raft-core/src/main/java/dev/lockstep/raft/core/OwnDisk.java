@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.WrittenLog;

@@ -1,5 +1,9 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
 import dev.lockstep.raft.message.FetchSnapshot;
@@ -521,7 +525,7 @@ public final class RaftCore {
             repair.found(at.index(), why);
             behaviour.onDamaged();
             if (at.index() <= commits.handed()) {
-                snapshots.on(new SnapshotNews.Crowded()); // the own state can stand for it, too
+                snapshots.on(new SnapshotEvent.Crowded()); // the own state can stand for it, too
             }
         }
     }

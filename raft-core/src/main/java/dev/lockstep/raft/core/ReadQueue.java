@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Ticket;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

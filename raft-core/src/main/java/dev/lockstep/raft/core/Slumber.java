@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.HeartbeatReply;

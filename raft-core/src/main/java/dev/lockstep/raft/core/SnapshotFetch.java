@@ -1,5 +1,8 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -127,7 +130,7 @@ final class SnapshotFetch {
             storing = true;
             core.outbox.add(
                     new Effect.Snapshots(
-                            new SnapshotWork.StoreChunk(theirs, offset, chunk.bytes())));
+                            new SnapshotTask.StoreChunk(theirs, offset, chunk.bytes())));
         }
     }
 
@@ -139,7 +142,7 @@ final class SnapshotFetch {
         source = null;
     }
 
-    void onStored(SnapshotNews.Stored stored) {
+    void onStored(SnapshotEvent.Stored stored) {
         storing = false;
         if (!stored.id().equals(id) || source == null) {
             return;
@@ -187,7 +190,7 @@ final class SnapshotFetch {
     private void forget() {
         if (id != null) {
             beginAnew();
-            core.outbox.add(new Effect.Snapshots(new SnapshotWork.Abandon()));
+            core.outbox.add(new Effect.Snapshots(new SnapshotTask.Abandon()));
         }
     }
 

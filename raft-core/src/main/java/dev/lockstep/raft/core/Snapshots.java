@@ -1,5 +1,8 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
@@ -80,21 +83,21 @@ final class Snapshots {
         }
     }
 
-    void on(SnapshotNews news) {
-        if (news instanceof SnapshotNews.Taken taken) {
+    void on(SnapshotEvent news) {
+        if (news instanceof SnapshotEvent.Taken taken) {
             onTaken(taken.meta());
-        } else if (news instanceof SnapshotNews.Failed) {
+        } else if (news instanceof SnapshotEvent.Failed) {
             taking = null;
             stateWanted = false; // whoever wants it asks again
-        } else if (news instanceof SnapshotNews.Stored stored) {
+        } else if (news instanceof SnapshotEvent.Stored stored) {
             fetch.onStored(stored);
-        } else if (news instanceof SnapshotNews.Received received) {
+        } else if (news instanceof SnapshotEvent.Received received) {
             onReceived(received);
-        } else if (news instanceof SnapshotNews.Unusable unusable) {
+        } else if (news instanceof SnapshotEvent.Unusable unusable) {
             fetch.onEnd(unusable.id());
-        } else if (news instanceof SnapshotNews.Damaged damaged) {
+        } else if (news instanceof SnapshotEvent.Damaged damaged) {
             fetch.onDamaged(damaged.id());
-        } else if (news instanceof SnapshotNews.Crowded) {
+        } else if (news instanceof SnapshotEvent.Crowded) {
             crowded = true;
             wanted = true;
         } else {
@@ -134,7 +137,7 @@ final class Snapshots {
         compaction.taking(index);
         Configurations.At configuration = core.configurations.at(index);
         request(
-                new SnapshotWork.Take(
+                new SnapshotTask.Take(
                         new SnapshotMeta(
                                 taking,
                                 configuration.index(),
@@ -204,7 +207,7 @@ final class Snapshots {
     void store(SnapshotMeta meta) {
         if (taking == null && core.disk.termIsDurable()) {
             taking = meta.position();
-            request(new SnapshotWork.Take(meta));
+            request(new SnapshotTask.Take(meta));
         }
     }
 
@@ -213,7 +216,7 @@ final class Snapshots {
         if (!position.equals(taking)
                 && !isArrived(position)
                 && held.stream().noneMatch(one -> one.position().equals(position))) {
-            request(new SnapshotWork.Drop(position));
+            request(new SnapshotTask.Drop(position));
         }
     }
 
@@ -260,7 +263,7 @@ final class Snapshots {
                     if (old.position().index() == newest || pinned) {
                         return false;
                     }
-                    request(new SnapshotWork.Drop(old.position()));
+                    request(new SnapshotTask.Drop(old.position()));
                     return true;
                 });
     }
@@ -336,7 +339,7 @@ final class Snapshots {
         found.fetched = true;
         found.fetchedNanos = core.now();
         request(
-                new SnapshotWork.SendChunk(
+                new SnapshotTask.SendChunk(
                         from,
                         found.position(),
                         request.id(),
@@ -363,7 +366,7 @@ final class Snapshots {
      * A fetched snapshot is durable. What this replica knows to be committed anyway it needs no
      * snapshot for; one that leads or campaigns has other sorrows, and installs it when it follows.
      */
-    private void onReceived(SnapshotNews.Received received) {
+    private void onReceived(SnapshotEvent.Received received) {
         fetch.onEnd(received.id());
         install(received.meta());
     }
@@ -400,7 +403,7 @@ final class Snapshots {
         compaction.restartAt(position.index());
         held.add(new Held(meta));
         if (!core.self.isWitness()) {
-            request(new SnapshotWork.Restore(meta));
+            request(new SnapshotTask.Restore(meta));
         }
         follower.installed(position.index());
         dropOld();
@@ -436,7 +439,7 @@ final class Snapshots {
         return held.isEmpty() ? 0 : held.get(held.size() - 1).position().index();
     }
 
-    private void request(SnapshotWork work) {
+    private void request(SnapshotTask work) {
         core.outbox.add(new Effect.Snapshots(work));
     }
 }

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;

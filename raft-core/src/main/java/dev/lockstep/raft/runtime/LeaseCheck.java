@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Lease;
+import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.spi.Clock;
 
 /**

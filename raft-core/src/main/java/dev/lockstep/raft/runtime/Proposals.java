@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
+import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Event;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayDeque;

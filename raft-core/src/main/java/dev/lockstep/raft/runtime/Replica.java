@@ -1,9 +1,9 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Event;
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.SnapshotWork;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
@@ -491,7 +491,7 @@ final class Replica {
             alarm.cancel();
             host.replicas().remove(this);
             sleeper.endTrust();
-            snapshots.abandon(new SnapshotWork.Abandon());
+            snapshots.abandon(new SnapshotTask.Abandon());
         }
     }
 

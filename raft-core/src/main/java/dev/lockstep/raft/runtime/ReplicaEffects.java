@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Lease;
-import dev.lockstep.raft.core.SnapshotWork;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Lease;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
@@ -132,7 +132,7 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void snapshots(Effect.Snapshots effect) {
-        if (effect.work() instanceof SnapshotWork.Restore restore) {
+        if (effect.work() instanceof SnapshotTask.Restore restore) {
             replica.applying.handSnapshot(restore.meta().position().index());
         }
         effect.work().runOn(replica.snapshots);

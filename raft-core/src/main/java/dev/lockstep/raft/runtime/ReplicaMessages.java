@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.SnapshotNews;
-import dev.lockstep.raft.core.SnapshotWork;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * loop for receiving or reading: one group's slow snapshot doesn't hold up what another one
  * fetches.
  */
-final class ReplicaSnapshots implements SnapshotWork.Runner {
+final class ReplicaSnapshots implements SnapshotTask.Runner {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaSnapshots.class);
 
     private final GroupId group;
@@ -112,7 +112,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
         waiters.add(index, who);
         waiters.reached(newest);
         if (!waiters.isEmpty()) {
-            replica.step(new Event.Snapshots(new SnapshotNews.Wanted()));
+            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
         }
     }
 
@@ -125,7 +125,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     // ---- taking ----
 
     @Override
-    public void take(SnapshotWork.Take work) {
+    public void take(SnapshotTask.Take work) {
         applier.freeze(
                 work.meta().byReference(),
                 state -> writeLoop.execute(() -> write(work.meta(), state)),
@@ -184,7 +184,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
 
     private void taken(SnapshotMeta meta) {
         applier.snapshotIsDurable(meta.position().index());
-        replica.step(new Event.Snapshots(new SnapshotNews.Taken(meta)));
+        replica.step(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         reached(meta.position().index());
         listener.snapshotTaken(group, meta.position());
     }
@@ -193,7 +193,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
         newest = Math.max(newest, index);
         waiters.reached(newest);
         if (!waiters.isEmpty()) { // asked while an earlier one was being taken
-            replica.step(new Event.Snapshots(new SnapshotNews.Wanted()));
+            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
         }
     }
 
@@ -214,7 +214,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
                     meta.position(),
                     why);
         }
-        replica.step(new Event.Snapshots(new SnapshotNews.Failed(meta)));
+        replica.step(new Event.Snapshots(new SnapshotEvent.Failed(meta)));
         NotDone end =
                 new NotDone(
                         NotDone.Reason.SNAPSHOT_FAILED,
@@ -230,7 +230,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     // ---- installing ----
 
     @Override
-    public void restore(SnapshotWork.Restore work) {
+    public void restore(SnapshotTask.Restore work) {
         LogPosition position = work.meta().position();
         log.info(LOG, "{}: installs the snapshot of {}", group, position);
         applier.restore(store, work.meta(), () -> restored(position));
@@ -246,7 +246,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     // ---- parts ----
 
     @Override
-    public void sendChunk(SnapshotWork.SendChunk work) {
+    public void sendChunk(SnapshotTask.SendChunk work) {
         readLoop.execute(
                 () -> {
                     SnapshotChunk chunk = read(work);
@@ -254,7 +254,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
                 });
     }
 
-    private SnapshotChunk read(SnapshotWork.SendChunk work) {
+    private SnapshotChunk read(SnapshotTask.SendChunk work) {
         try {
             SnapshotId id = find(work.position());
             if (id != null && (work.wanted() == null || work.wanted().equals(id))) {
@@ -280,7 +280,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void storeChunk(SnapshotWork.StoreChunk work) {
+    public void storeChunk(SnapshotTask.StoreChunk work) {
         receive(work.id(), () -> store(work));
     }
 
@@ -294,7 +294,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
                     if (ended) {
                         return; // the group's next replica may be here already
                     }
-                    SnapshotNews news;
+                    SnapshotEvent news;
                     try {
                         news = step.run();
                     } catch (Throwable e) { // untold, nothing would be fetched any more
@@ -303,7 +303,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
                     if (news == null) {
                         receive(id, () -> prove(id));
                     } else {
-                        SnapshotNews told = news;
+                        SnapshotEvent told = news;
                         turn.post(() -> replica.step(new Event.Snapshots(told)));
                     }
                 });
@@ -312,36 +312,36 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     /** A step of receiving a snapshot. */
     private interface Step {
         /** Returns null when all bytes are here, and not all are proven. */
-        @Nullable SnapshotNews run() throws IOException;
+        @Nullable SnapshotEvent run() throws IOException;
     }
 
-    private @Nullable SnapshotNews store(SnapshotWork.StoreChunk work) throws IOException {
+    private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk work) throws IOException {
         store.receive(group, work.id(), work.offset(), work.bytes());
         long stored = work.offset() + work.bytes().size();
-        return stored < work.id().bytes() ? new SnapshotNews.Stored(work.id(), stored) : null;
+        return stored < work.id().bytes() ? new SnapshotEvent.Stored(work.id(), stored) : null;
     }
 
-    private @Nullable SnapshotNews prove(SnapshotId id) throws IOException {
+    private @Nullable SnapshotEvent prove(SnapshotId id) throws IOException {
         SnapshotMeta meta = store.prove(group, id);
-        return meta == null ? null : new SnapshotNews.Received(id, meta);
+        return meta == null ? null : new SnapshotEvent.Received(id, meta);
     }
 
-    private SnapshotNews unusable(SnapshotId id, Throwable why) {
+    private SnapshotEvent unusable(SnapshotId id, Throwable why) {
         if (!(why instanceof DiskFullException)) {
             log.warn(LOG, "{}: what was fetched of snapshot {} is of no use", group, id, why);
             if (why instanceof StorageException named
                     && named.fault().code() == Fault.Code.SNAPSHOT_CORRUPT) {
-                return new SnapshotNews.Damaged(id);
+                return new SnapshotEvent.Damaged(id);
             }
         } else if (!id.equals(withoutRoom)) { // it is fetched again and again
             log.warn(LOG, "{}: no room for snapshot {}: {}", group, id, why.getMessage());
             withoutRoom = id;
         }
-        return new SnapshotNews.Unusable(id);
+        return new SnapshotEvent.Unusable(id);
     }
 
     @Override
-    public void abandon(SnapshotWork.Abandon work) {
+    public void abandon(SnapshotTask.Abandon work) {
         receiveLoop.execute(
                 () -> {
                     try {
@@ -353,7 +353,7 @@ final class ReplicaSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void drop(SnapshotWork.Drop work) {
+    public void drop(SnapshotTask.Drop work) {
         // The state machine may be about to restore from it, when another was installed right
         // after.
         applier.afterAll(() -> writeLoop.execute(() -> delete(work.position())));

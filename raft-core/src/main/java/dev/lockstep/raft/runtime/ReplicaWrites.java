@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.ReplicaWrite;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.SnapshotNews;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
@@ -78,7 +78,7 @@ final class Replicas {
     void compact(GroupId group) {
         Replica replica = byKey.get(group.key());
         if (replica != null) {
-            replica.step(new Event.Snapshots(new SnapshotNews.Crowded()));
+            replica.step(new Event.Snapshots(new SnapshotEvent.Crowded()));
         } else {
             host.log(group, new GroupView())
                     .warn(

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NotDone;

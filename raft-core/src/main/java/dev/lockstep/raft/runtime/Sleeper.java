@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Event;
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.PersistToken;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.PersistToken;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

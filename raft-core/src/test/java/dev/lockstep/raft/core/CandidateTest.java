@@ -8,6 +8,7 @@ import static dev.lockstep.raft.core.CoreProbe.id;
 import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.InstallSnapshot;

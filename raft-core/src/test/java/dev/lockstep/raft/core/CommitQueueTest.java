@@ -5,6 +5,8 @@ import static dev.lockstep.raft.core.CoreProbe.entry;
 import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.HardState;

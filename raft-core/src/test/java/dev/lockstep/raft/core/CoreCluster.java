@@ -2,6 +2,9 @@ package dev.lockstep.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -236,7 +239,7 @@ final class CoreCluster {
             if (server.hasSnapshotWork()) {
                 server.workOnSnapshots(random.nextBoolean());
             } else if (random.nextInt(50) == 0) {
-                server.step(new Event.Snapshots(new SnapshotNews.Wanted()));
+                server.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
             }
         } else if (what < 82) {
             if (server.isLoading()) {

@@ -1,5 +1,10 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.NodeId;
@@ -15,7 +20,7 @@ import java.util.SplittableRandom;
  * One server of a {@link CoreCluster}: a core, driven as the runtime drives it, with a disk and a
  * state machine that take their time.
  */
-final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
+final class CoreServer implements Effect.Runner, SnapshotTask.Runner {
     ReplicaId id;
     SimDisk disk;
     private SimSnapshots snapshots;
@@ -225,7 +230,7 @@ final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
     }
 
     @Override
-    public void take(SnapshotWork.Take work) {
+    public void take(SnapshotTask.Take work) {
         cluster.checks.taken(this, work.meta());
         applying.addLast(
                 () ->
@@ -233,7 +238,7 @@ final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
                                 () -> {
                                     if (cluster.fails()) {
                                         snapshots.news.addLast(
-                                                new SnapshotNews.Failed(work.meta()));
+                                                new SnapshotEvent.Failed(work.meta()));
                                     } else {
                                         snapshots.take(work.meta(), cluster.servers.indexOf(this));
                                         cluster.snapshotsTaken++;
@@ -242,7 +247,7 @@ final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
     }
 
     @Override
-    public void restore(SnapshotWork.Restore work) {
+    public void restore(SnapshotTask.Restore work) {
         cluster.checks.restored(this, work.meta());
         handed = work.meta().position().index();
         long upTo = handed;
@@ -251,16 +256,16 @@ final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
     }
 
     @Override
-    public void sendChunk(SnapshotWork.SendChunk work) {
+    public void sendChunk(SnapshotTask.SendChunk work) {
         cluster.send(id, work.to(), snapshots.read(work));
     }
 
     @Override
-    public void storeChunk(SnapshotWork.StoreChunk work) {
+    public void storeChunk(SnapshotTask.StoreChunk work) {
         snapshots.writes.addLast(
                 () -> {
                     if (cluster.fails()) {
-                        snapshots.news.addLast(new SnapshotNews.Unusable(work.id()));
+                        snapshots.news.addLast(new SnapshotEvent.Unusable(work.id()));
                     } else {
                         snapshots.store(work);
                     }
@@ -268,12 +273,12 @@ final class CoreServer implements Effect.Runner, SnapshotWork.Runner {
     }
 
     @Override
-    public void abandon(SnapshotWork.Abandon work) {
+    public void abandon(SnapshotTask.Abandon work) {
         snapshots.writes.addLast(snapshots::abandon);
     }
 
     @Override
-    public void drop(SnapshotWork.Drop work) {
+    public void drop(SnapshotTask.Drop work) {
         snapshots.writes.addLast(() -> snapshots.drop(work.position()));
     }
 

@@ -2,6 +2,10 @@ package dev.lockstep.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
@@ -134,7 +138,7 @@ class DamageTest {
     private static void received(Driven driven, LogPosition position) {
         driven.step(
                 new Event.Snapshots(
-                        new SnapshotNews.Received(
+                        new SnapshotEvent.Received(
                                 file(position), new SnapshotMeta(position, 0, THREE, 0))));
     }
 
@@ -150,7 +154,7 @@ class DamageTest {
                 .toList();
     }
 
-    private static List<SnapshotWork> work(List<Effect> effects) {
+    private static List<SnapshotTask> work(List<Effect> effects) {
         return Driven.only(Effect.Snapshots.class, effects).stream()
                 .map(Effect.Snapshots::work)
                 .toList();
@@ -200,7 +204,7 @@ class DamageTest {
             received(driven, position);
             List<Effect> installed = driven.drain();
             assertThat(work(installed))
-                    .contains(new SnapshotWork.Restore(new SnapshotMeta(position, 0, THREE, 0)));
+                    .contains(new SnapshotTask.Restore(new SnapshotMeta(position, 0, THREE, 0)));
             assertThat(Driven.sent(AppendAccepted.class, Driven.N2, installed))
                     .as("with all of the own log")
                     .containsExactly(new AppendAccepted(TERM, 50));
@@ -220,7 +224,7 @@ class DamageTest {
                 .as("it asks for a later one")
                 .containsExactly(new FetchSnapshot(40, null, 0));
         received(driven, at(1, 39));
-        assertThat(work(driven.drain())).containsExactly(new SnapshotWork.Drop(at(1, 39)));
+        assertThat(work(driven.drain())).containsExactly(new SnapshotTask.Drop(at(1, 39)));
         assertThat(driven.core.last()).isEqualTo(at(1, 50));
         assertThat(isOver(driven)).isFalse();
     }
@@ -270,7 +274,7 @@ class DamageTest {
                 .isEmpty();
         assertThat(work(receive(leader, Driven.N3, new FetchSnapshot(3, null, 0))))
                 .singleElement()
-                .isInstanceOf(SnapshotWork.Take.class);
+                .isInstanceOf(SnapshotTask.Take.class);
     }
 
     // ---- by a snapshot ----
@@ -313,7 +317,7 @@ class DamageTest {
         received(driven, at(1, 80));
         List<Effect> installed = driven.drain();
         assertThat(work(installed))
-                .contains(new SnapshotWork.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
+                .contains(new SnapshotTask.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
         assertThat(isOver(driven)).isTrue();
         assertThat(driven.core.commitIndex()).isEqualTo(100);
         assertThat(driven.core.last()).isEqualTo(at(1, 100));
@@ -345,7 +349,7 @@ class DamageTest {
         driven.step(new Event.Damaged(at(1, 60), DAMAGE));
         assertThat(work(driven.drain()))
                 .containsExactly(
-                        new SnapshotWork.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
+                        new SnapshotTask.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
         assertThat(isOver(driven)).isTrue();
     }
 
@@ -361,7 +365,7 @@ class DamageTest {
         driven.step(new Event.Loaded(1, entries(1, 79)));
         assertThat(work(driven.drain())).isEmpty();
         driven.step(new Event.Loaded(80, entries(80, 80)));
-        assertThat(work(driven.drain())).containsExactly(new SnapshotWork.Drop(at(1, 80)));
+        assertThat(work(driven.drain())).containsExactly(new SnapshotTask.Drop(at(1, 80)));
     }
 
     @Test
@@ -432,9 +436,9 @@ class DamageTest {
         driven.drain();
         driven.step(new Event.Applied(5));
         driven.step(new Event.Damaged(at(1, 3), DAMAGE)); // read for somebody else
-        SnapshotWork.Take take = (SnapshotWork.Take) work(driven.drain()).get(0);
+        SnapshotTask.Take take = (SnapshotTask.Take) work(driven.drain()).get(0);
         assertThat(isOver(driven)).isFalse();
-        driven.step(new Event.Snapshots(new SnapshotNews.Taken(take.meta())));
+        driven.step(new Event.Snapshots(new SnapshotEvent.Taken(take.meta())));
         driven.drain();
         assertThat(isOver(driven)).isTrue();
         assertThat(driven.core.firstIndex()).isEqualTo(6);

@@ -7,6 +7,7 @@ import static dev.lockstep.raft.core.CoreProbe.members;
 import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.model.Fault;

@@ -4,6 +4,9 @@ import static dev.lockstep.raft.core.CoreProbe.at;
 import static dev.lockstep.raft.core.CoreProbe.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;

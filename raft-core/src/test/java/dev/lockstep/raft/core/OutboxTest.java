@@ -6,6 +6,8 @@ import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.TimeoutNow;

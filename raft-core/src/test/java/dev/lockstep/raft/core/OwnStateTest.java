@@ -8,6 +8,11 @@ import static dev.lockstep.raft.core.Driven.N2;
 import static dev.lockstep.raft.core.Driven.N3;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.EntryCopy;
@@ -80,7 +85,7 @@ class OwnStateTest {
         leader.drain();
     }
 
-    private static <T extends SnapshotWork> List<T> work(Class<T> kind, List<Effect> effects) {
+    private static <T extends SnapshotTask> List<T> work(Class<T> kind, List<Effect> effects) {
         return Driven.only(Effect.Snapshots.class, effects).stream()
                 .map(Effect.Snapshots::work)
                 .filter(kind::isInstance)
@@ -88,7 +93,7 @@ class OwnStateTest {
                 .toList();
     }
 
-    private static List<Effect> news(Driven core, SnapshotNews news) {
+    private static List<Effect> news(Driven core, SnapshotEvent news) {
         core.step(new Event.Snapshots(news));
         return core.drain();
     }
@@ -174,11 +179,11 @@ class OwnStateTest {
     @Test
     void aSnapshotIsByReferenceUntilSomebodyWantsToFetchIt() {
         Driven leader = leader();
-        List<SnapshotWork.Take> takes =
-                work(SnapshotWork.Take.class, news(leader, new SnapshotNews.Wanted()));
+        List<SnapshotTask.Take> takes =
+                work(SnapshotTask.Take.class, news(leader, new SnapshotEvent.Wanted()));
         SnapshotMeta reference = takes.get(0).meta();
         assertThat(reference.byReference()).isTrue();
-        assertThat(news(leader, new SnapshotNews.Taken(reference)))
+        assertThat(news(leader, new SnapshotEvent.Taken(reference)))
                 .as("the log is cut behind it")
                 .anyMatch(
                         effect ->
@@ -186,43 +191,45 @@ class OwnStateTest {
 
         List<Effect> asked = fetch(leader);
         assertThat(Driven.sent(SnapshotChunk.class, N3, asked)).containsExactly(SnapshotChunk.NONE);
-        SnapshotMeta whole = work(SnapshotWork.Take.class, asked).get(0).meta();
+        SnapshotMeta whole = work(SnapshotTask.Take.class, asked).get(0).meta();
         assertThat(whole).isEqualTo(reference.ofTheLog());
-        assertThat(work(SnapshotWork.Take.class, fetch(leader))).as("one at a time").isEmpty();
-        news(leader, new SnapshotNews.Taken(whole));
-        assertThat(work(SnapshotWork.SendChunk.class, fetch(leader)))
-                .extracting(SnapshotWork.SendChunk::position)
+        assertThat(work(SnapshotTask.Take.class, fetch(leader))).as("one at a time").isEmpty();
+        news(leader, new SnapshotEvent.Taken(whole));
+        assertThat(work(SnapshotTask.SendChunk.class, fetch(leader)))
+                .extracting(SnapshotTask.SendChunk::position)
                 .containsExactly(reference.position());
     }
 
     @Test
     void theOneThatIsFetchedIsServedThoughALaterOneIsByReference() {
         Driven leader = leader();
-        news(leader, new SnapshotNews.Taken(take(leader)));
-        SnapshotMeta whole = work(SnapshotWork.Take.class, fetch(leader)).get(0).meta();
-        assertThat(news(leader, new SnapshotNews.Taken(whole)))
+        news(leader, new SnapshotEvent.Taken(take(leader)));
+        SnapshotMeta whole = work(SnapshotTask.Take.class, fetch(leader)).get(0).meta();
+        assertThat(news(leader, new SnapshotEvent.Taken(whole)))
                 .as("its file took the other's place")
                 .noneMatch(Effect.Snapshots.class::isInstance);
         commitAnother(leader);
         SnapshotMeta later = take(leader);
         assertThat(later.byReference()).isTrue();
-        news(leader, new SnapshotNews.Taken(later));
-        assertThat(work(SnapshotWork.SendChunk.class, fetch(leader)))
-                .extracting(SnapshotWork.SendChunk::position)
+        news(leader, new SnapshotEvent.Taken(later));
+        assertThat(work(SnapshotTask.SendChunk.class, fetch(leader)))
+                .extracting(SnapshotTask.SendChunk::position)
                 .containsExactly(whole.position());
     }
 
     private static SnapshotMeta take(Driven leader) {
-        return work(SnapshotWork.Take.class, news(leader, new SnapshotNews.Wanted())).get(0).meta();
+        return work(SnapshotTask.Take.class, news(leader, new SnapshotEvent.Wanted()))
+                .get(0)
+                .meta();
     }
 
     @Test
     void aSnapshotThatCouldNotBeTakenIsTakenWhenSomebodyAsksAgain() {
         Driven leader = leader();
-        news(leader, new SnapshotNews.Taken(take(leader)));
-        SnapshotMeta whole = work(SnapshotWork.Take.class, fetch(leader)).get(0).meta();
-        assertThat(news(leader, new SnapshotNews.Failed(whole))).isEmpty();
-        assertThat(work(SnapshotWork.Take.class, fetch(leader))).hasSize(1);
+        news(leader, new SnapshotEvent.Taken(take(leader)));
+        SnapshotMeta whole = work(SnapshotTask.Take.class, fetch(leader)).get(0).meta();
+        assertThat(news(leader, new SnapshotEvent.Failed(whole))).isEmpty();
+        assertThat(work(SnapshotTask.Take.class, fetch(leader))).hasSize(1);
     }
 
     @Test
@@ -230,11 +237,11 @@ class OwnStateTest {
         SnapshotMeta snapshot = new SnapshotMeta(at(1, 2), 0, THREE, 0, true);
         Driven follower = core(new HardState(5, null), snapshot, 6, at(1, 6));
         assertThat(follower.core.commitIndex()).isEqualTo(6);
-        assertThat(work(SnapshotWork.Take.class, fetch(follower))).isEmpty();
+        assertThat(work(SnapshotTask.Take.class, fetch(follower))).isEmpty();
         follower.step(
                 new Event.Loaded(
                         3, LongStream.rangeClosed(3, 6).mapToObj(i -> entry(1, i)).toList()));
-        List<SnapshotWork.Take> takes = work(SnapshotWork.Take.class, follower.drain());
+        List<SnapshotTask.Take> takes = work(SnapshotTask.Take.class, follower.drain());
         assertThat(takes).hasSize(1);
         assertThat(takes.get(0).meta().position()).isEqualTo(at(1, 6));
         assertThat(takes.get(0).meta().byReference()).isFalse();
@@ -267,12 +274,12 @@ class OwnStateTest {
         SnapshotMeta reference = new SnapshotMeta(at(1, 1), 0, THREE, 0, true);
         Driven source = core(new HardState(1, null), reference, 3, at(1, 1));
         source.receive(N3, new FetchSnapshot(3, null, 0));
-        assertThat(work(SnapshotWork.Take.class, source.drain())).isEmpty();
+        assertThat(work(SnapshotTask.Take.class, source.drain())).isEmpty();
         source.receive(N2, new AppendEntries(1, at(1, 3), List.of(), 3));
         source.drain();
         source.step(new Event.Loaded(2, CoreProbe.logFrom(2, 1, 1)));
         source.drain();
         source.receive(N3, new FetchSnapshot(3, null, 0));
-        assertThat(work(SnapshotWork.Take.class, source.drain())).hasSize(1);
+        assertThat(work(SnapshotTask.Take.class, source.drain())).hasSize(1);
     }
 }

@@ -4,6 +4,8 @@ import static dev.lockstep.raft.core.CoreProbe.at;
 import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.Heartbeat;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,6 +2,8 @@ package dev.lockstep.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;

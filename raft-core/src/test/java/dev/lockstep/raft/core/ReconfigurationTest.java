@@ -8,6 +8,8 @@ import static dev.lockstep.raft.core.CoreProbe.entry;
 import static dev.lockstep.raft.core.CoreProbe.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
@@ -36,7 +38,7 @@ final class SimSnapshots {
     /** Waiting to be written, and what the core is to hear of it. */
     final ArrayDeque<Runnable> writes = new ArrayDeque<>();
 
-    final ArrayDeque<SnapshotNews> news = new ArrayDeque<>();
+    final ArrayDeque<SnapshotEvent> news = new ArrayDeque<>();
 
     SimSnapshots(Registry registry, SimDisk disk) {
         this.registry = registry;
@@ -57,7 +59,7 @@ final class SimSnapshots {
 
     void take(SnapshotMeta meta, int server) {
         publish(meta, registry.make(meta, server));
-        news.addLast(new SnapshotNews.Taken(meta));
+        news.addLast(new SnapshotEvent.Taken(meta));
     }
 
     void drop(LogPosition position) {
@@ -65,7 +67,7 @@ final class SimSnapshots {
         ids.remove(position.index());
     }
 
-    SnapshotChunk read(SnapshotWork.SendChunk work) {
+    SnapshotChunk read(SnapshotTask.SendChunk work) {
         SnapshotId id = ids.get(work.position().index());
         if (id == null
                 || !id.position().equals(work.position())
@@ -89,7 +91,7 @@ final class SimSnapshots {
         fetching = null;
     }
 
-    void store(SnapshotWork.StoreChunk work) {
+    void store(SnapshotTask.StoreChunk work) {
         int from = (int) work.offset();
         if (from == 0) {
             fetching = work.id();
@@ -103,7 +105,7 @@ final class SimSnapshots {
         }
         long end = work.offset() + work.bytes().size();
         if (end < work.id().bytes()) {
-            news.addLast(new SnapshotNews.Stored(work.id(), end));
+            news.addLast(new SnapshotEvent.Stored(work.id(), end));
             return;
         }
         for (int i = 0; i < fetched.length; i++) {
@@ -113,7 +115,7 @@ final class SimSnapshots {
         }
         SnapshotMeta meta = registry.files.get(fetching);
         publish(meta, fetching);
-        news.addLast(new SnapshotNews.Received(fetching, meta));
+        news.addLast(new SnapshotEvent.Received(fetching, meta));
         fetching = null;
     }
 }

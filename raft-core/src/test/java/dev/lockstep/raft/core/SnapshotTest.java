@@ -10,6 +10,10 @@ import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static dev.lockstep.raft.core.CoreProbe.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
@@ -44,7 +48,7 @@ class SnapshotTest {
         return new SnapshotMeta(at(term, index), 0, THREE, 0);
     }
 
-    private static <T extends SnapshotWork> List<T> work(CoreProbe probe, Class<T> kind) {
+    private static <T extends SnapshotTask> List<T> work(CoreProbe probe, Class<T> kind) {
         return probe.effects(Effect.Snapshots.class).stream()
                 .map(Effect.Snapshots::work)
                 .filter(kind::isInstance)
@@ -52,10 +56,10 @@ class SnapshotTest {
                 .toList();
     }
 
-    private static void news(CoreProbe probe, SnapshotNews news) {
-        if (news instanceof SnapshotNews.Taken taken) {
+    private static void news(CoreProbe probe, SnapshotEvent news) {
+        if (news instanceof SnapshotEvent.Taken taken) {
             probe.disk().publish(taken.meta());
-        } else if (news instanceof SnapshotNews.Received received) {
+        } else if (news instanceof SnapshotEvent.Received received) {
             probe.disk().publish(received.meta());
         }
         probe.event(new Event.Snapshots(news));
@@ -75,14 +79,14 @@ class SnapshotTest {
     }
 
     private static SnapshotMeta take(CoreProbe probe) {
-        news(probe, new SnapshotNews.Wanted());
-        return work(probe, SnapshotWork.Take.class).get(0).meta();
+        news(probe, new SnapshotEvent.Wanted());
+        return work(probe, SnapshotTask.Take.class).get(0).meta();
     }
 
     /** The same, with a snapshot at its last entry and nothing else kept. */
     private static CoreProbe compactedLeader() {
         CoreProbe leader = leader(CUT);
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
         leader.syncAll();
         leader.effects();
         leader.sent();
@@ -92,17 +96,17 @@ class SnapshotTest {
     @Test
     void nearTheLogsBoundNothingIsKeptBehindTheSnapshotThatIsThereOrTaken() {
         CoreProbe leader = leader(OPTIONS);
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
         assertThat(leader.effects(Effect.Persist.class))
                 .as("a tail is kept")
                 .allMatch(persist -> persist.base() == null);
-        news(leader, new SnapshotNews.Crowded());
+        news(leader, new SnapshotEvent.Crowded());
         assertThat(leader.effects(Effect.Persist.class).get(0).base()).isEqualTo(at(5, 5));
-        assertThat(work(leader, SnapshotWork.Take.class)).as("there is one").isEmpty();
+        assertThat(work(leader, SnapshotTask.Take.class)).as("there is one").isEmpty();
 
         leader = leader(OPTIONS);
-        news(leader, new SnapshotNews.Crowded());
-        news(leader, new SnapshotNews.Taken(work(leader, SnapshotWork.Take.class).get(0).meta()));
+        news(leader, new SnapshotEvent.Crowded());
+        news(leader, new SnapshotEvent.Taken(work(leader, SnapshotTask.Take.class).get(0).meta()));
         assertThat(leader.effects(Effect.Persist.class).get(0).base()).isEqualTo(at(5, 5));
     }
 
@@ -128,7 +132,7 @@ class SnapshotTest {
         SnapshotId id = file(position.term(), position.index(), 2);
         follower.receive(2, offer(position.term(), position.index()));
         follower.receive(2, chunk(id, 0, 10));
-        news(follower, new SnapshotNews.Received(id, meta));
+        news(follower, new SnapshotEvent.Received(id, meta));
     }
 
     // ---- taking ----
@@ -136,10 +140,10 @@ class SnapshotTest {
     @Test
     void aSnapshotIsTakenBehindEverythingThatWasHandedOut() {
         CoreProbe leader = leader(CUT);
-        news(leader, new SnapshotNews.Wanted());
+        news(leader, new SnapshotEvent.Wanted());
         List<Effect> effects = leader.effects();
         assertThat(effects.get(effects.size() - 1))
-                .isEqualTo(new Effect.Snapshots(new SnapshotWork.Take(takenMeta(leader, 5))));
+                .isEqualTo(new Effect.Snapshots(new SnapshotTask.Take(takenMeta(leader, 5))));
         assertThat(effects).anyMatch(Effect.Apply.class::isInstance);
     }
 
@@ -158,21 +162,21 @@ class SnapshotTest {
         leader.propose(1);
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 2));
-        assertThat(work(leader, SnapshotWork.Take.class)).as("a no-op weighs less").isEmpty();
+        assertThat(work(leader, SnapshotTask.Take.class)).as("a no-op weighs less").isEmpty();
         leader.propose(2);
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 3));
-        SnapshotMeta first = work(leader, SnapshotWork.Take.class).get(0).meta();
+        SnapshotMeta first = work(leader, SnapshotTask.Take.class).get(0).meta();
         assertThat(first.position()).isEqualTo(at(5, 3));
-        news(leader, new SnapshotNews.Taken(first));
+        news(leader, new SnapshotEvent.Taken(first));
         leader.propose(3);
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 4));
-        assertThat(work(leader, SnapshotWork.Take.class)).isEmpty();
+        assertThat(work(leader, SnapshotTask.Take.class)).isEmpty();
         leader.propose(4);
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 5));
-        assertThat(work(leader, SnapshotWork.Take.class)).hasSize(1);
+        assertThat(work(leader, SnapshotTask.Take.class)).hasSize(1);
     }
 
     @Test
@@ -183,9 +187,9 @@ class SnapshotTest {
             leader.propose(i);
             leader.syncAll();
             leader.receive(2, new AppendAccepted(5, i));
-            for (SnapshotWork.Take work : work(leader, SnapshotWork.Take.class)) {
+            for (SnapshotTask.Take work : work(leader, SnapshotTask.Take.class)) {
                 taken.add(work.meta().position().index());
-                news(leader, new SnapshotNews.Taken(work.meta()));
+                news(leader, new SnapshotEvent.Taken(work.meta()));
             }
             leader.effects();
         }
@@ -199,16 +203,16 @@ class SnapshotTest {
         leader.propose(9);
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 6));
-        news(leader, new SnapshotNews.Wanted());
-        assertThat(work(leader, SnapshotWork.Take.class)).isEmpty();
-        news(leader, new SnapshotNews.Taken(first));
-        SnapshotMeta second = work(leader, SnapshotWork.Take.class).get(0).meta();
+        news(leader, new SnapshotEvent.Wanted());
+        assertThat(work(leader, SnapshotTask.Take.class)).isEmpty();
+        news(leader, new SnapshotEvent.Taken(first));
+        SnapshotMeta second = work(leader, SnapshotTask.Take.class).get(0).meta();
         assertThat(second.position()).isEqualTo(at(5, 6));
-        news(leader, new SnapshotNews.Taken(second));
-        assertThat(work(leader, SnapshotWork.Drop.class))
-                .containsExactly(new SnapshotWork.Drop(first.position()));
-        news(leader, new SnapshotNews.Wanted());
-        assertThat(work(leader, SnapshotWork.Take.class)).as("nothing is new").isEmpty();
+        news(leader, new SnapshotEvent.Taken(second));
+        assertThat(work(leader, SnapshotTask.Drop.class))
+                .containsExactly(new SnapshotTask.Drop(first.position()));
+        news(leader, new SnapshotEvent.Wanted());
+        assertThat(work(leader, SnapshotTask.Take.class)).as("nothing is new").isEmpty();
     }
 
     @Test
@@ -218,14 +222,14 @@ class SnapshotTest {
         leader.propose(9);
         assertThat(leader.effects(Effect.Persist.class))
                 .allMatch(persist -> persist.base() == null);
-        news(leader, new SnapshotNews.Taken(taken));
+        news(leader, new SnapshotEvent.Taken(taken));
         assertThat(leader.effects(Effect.Persist.class).get(0).base()).isEqualTo(at(5, 5));
     }
 
     @Test
     void aSnapshotThatFailedCutsNothingAndIsTriedAgain() {
         CoreProbe leader = leader(CUT);
-        news(leader, new SnapshotNews.Failed(take(leader)));
+        news(leader, new SnapshotEvent.Failed(take(leader)));
         assertThat(leader.effects(Effect.Persist.class)).isEmpty();
         assertThat(take(leader).position()).isEqualTo(at(5, 5));
     }
@@ -234,7 +238,7 @@ class SnapshotTest {
     void aTailStaysForFollowersThatAreALittleBehind() {
         int weight = entry(5, 1).weightBytes();
         CoreProbe leader = leader(OPTIONS.with().keptLogBytes(2 * weight).build());
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
         assertThat(leader.effects(Effect.Persist.class).get(0).base()).isEqualTo(at(5, 3));
     }
 
@@ -246,7 +250,7 @@ class SnapshotTest {
         SnapshotMeta meta = take(follower);
         assertThat(meta).isEqualTo(new SnapshotMeta(at(5, 3), 2, FOUR, 7));
         follower.syncAll();
-        news(follower, new SnapshotNews.Taken(meta));
+        news(follower, new SnapshotEvent.Taken(meta));
         follower.syncAll();
         CoreProbe restarted = follower.restart(CUT);
         assertThat(restarted.core.membership()).isEqualTo(FOUR);
@@ -285,9 +289,9 @@ class SnapshotTest {
         assertThat(leader.sentTo(3, InstallSnapshot.class))
                 .containsExactly(new InstallSnapshot(5, at(5, 5), 5, id(1)));
         leader.receive(3, new FetchSnapshot(5, null, 0));
-        assertThat(work(leader, SnapshotWork.SendChunk.class))
+        assertThat(work(leader, SnapshotTask.SendChunk.class))
                 .containsExactly(
-                        new SnapshotWork.SendChunk(
+                        new SnapshotTask.SendChunk(
                                 id(3), at(5, 5), null, 0, CUT.snapshotChunkBytes()));
     }
 
@@ -338,10 +342,10 @@ class SnapshotTest {
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, 6));
         leader.effects();
-        news(leader, new SnapshotNews.Taken(take(leader)));
-        assertThat(work(leader, SnapshotWork.Drop.class)).isEmpty();
+        news(leader, new SnapshotEvent.Taken(take(leader)));
+        assertThat(work(leader, SnapshotTask.Drop.class)).isEmpty();
         leader.receive(3, new FetchSnapshot(5, file(5, 5, 1), 4));
-        assertThat(work(leader, SnapshotWork.SendChunk.class).get(0).position())
+        assertThat(work(leader, SnapshotTask.SendChunk.class).get(0).position())
                 .isEqualTo(at(5, 5));
     }
 
@@ -352,9 +356,9 @@ class SnapshotTest {
         }
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, leader.core.last().index()));
-        List<SnapshotWork.Take> due = work(leader, SnapshotWork.Take.class);
+        List<SnapshotTask.Take> due = work(leader, SnapshotTask.Take.class);
         leader.effects();
-        news(leader, new SnapshotNews.Taken(due.isEmpty() ? take(leader) : due.get(0).meta()));
+        news(leader, new SnapshotEvent.Taken(due.isEmpty() ? take(leader) : due.get(0).meta()));
         List<Effect.Persist> cuts = leader.effects(Effect.Persist.class);
         LogPosition base = cuts.isEmpty() ? null : cuts.get(0).base();
         return base == null ? at(5, 5) : base;
@@ -363,7 +367,7 @@ class SnapshotTest {
     /** Server 3 was offered the snapshot of entry 5, and was heard since. */
     private static CoreProbe leaderOfOneThatFetches(RaftOptions options) {
         CoreProbe leader = leader(options);
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
         leader.syncAll();
         assertThat(leader.sentTo(3, InstallSnapshot.class)).hasSize(1);
         leader.receive(3, new HeartbeatReply(5, 0));
@@ -403,9 +407,9 @@ class SnapshotTest {
         assertThat(follower.sentTo(3, SnapshotChunk.class)).containsExactly(SnapshotChunk.NONE);
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5), 2);
         follower.syncAll();
-        news(follower, new SnapshotNews.Taken(take(follower)));
+        news(follower, new SnapshotEvent.Taken(take(follower)));
         follower.receive(3, new FetchSnapshot(1, null, 0));
-        assertThat(work(follower, SnapshotWork.SendChunk.class)).hasSize(1);
+        assertThat(work(follower, SnapshotTask.SendChunk.class)).hasSize(1);
     }
 
     // ---- fetching ----
@@ -419,8 +423,8 @@ class SnapshotTest {
         assertThat(follower.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, null, 0));
         follower.receive(2, chunk(id, 4, 8));
-        assertThat(work(follower, SnapshotWork.StoreChunk.class)).as("one at a time").hasSize(1);
-        news(follower, new SnapshotNews.Stored(id, 4));
+        assertThat(work(follower, SnapshotTask.StoreChunk.class)).as("one at a time").hasSize(1);
+        news(follower, new SnapshotEvent.Stored(id, 4));
         assertThat(follower.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, id, 4));
     }
@@ -431,7 +435,7 @@ class SnapshotTest {
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, offer(5, 9));
         follower.receive(2, chunk(id, 0, 4));
-        news(follower, new SnapshotNews.Stored(id, 4));
+        news(follower, new SnapshotEvent.Stored(id, 4));
         follower.sent();
         follower.receive(2, offer(5, 9));
         assertThat(follower.sent(FetchSnapshot.class)).as("an answer may still come").isEmpty();
@@ -449,17 +453,17 @@ class SnapshotTest {
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, offer(5, 9));
         follower.receive(2, chunk(id, 0, 4));
-        news(follower, new SnapshotNews.Stored(id, 4));
-        work(follower, SnapshotWork.StoreChunk.class);
+        news(follower, new SnapshotEvent.Stored(id, 4));
+        work(follower, SnapshotTask.StoreChunk.class);
         follower.receive(2, chunk(file(5, 9, 3), 4, 8));
-        assertThat(work(follower, SnapshotWork.StoreChunk.class)).as("of another").isEmpty();
+        assertThat(work(follower, SnapshotTask.StoreChunk.class)).as("of another").isEmpty();
         follower.receive(2, SnapshotChunk.NONE);
         follower.sent();
         follower.receive(2, offer(5, 12));
         assertThat(follower.sent(FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(12, null, 0));
         follower.receive(2, chunk(file(5, 12, 3), 0, 4));
-        assertThat(work(follower, SnapshotWork.StoreChunk.class).get(0).offset()).isZero();
+        assertThat(work(follower, SnapshotTask.StoreChunk.class).get(0).offset()).isZero();
     }
 
     @Test
@@ -468,11 +472,11 @@ class SnapshotTest {
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, offer(5, 9));
         follower.receive(2, chunk(id, 0, 4));
-        news(follower, new SnapshotNews.Stored(id, 4));
+        news(follower, new SnapshotEvent.Stored(id, 4));
         CoreProbe restarted = follower.restart(CUT);
         assertThat(restarted.core.last()).isEqualTo(at(5, 1));
         restarted.receive(2, chunk(id, 4, 8));
-        assertThat(work(restarted, SnapshotWork.StoreChunk.class)).isEmpty();
+        assertThat(work(restarted, SnapshotTask.StoreChunk.class)).isEmpty();
         restarted.receive(2, offer(5, 9));
         assertThat(restarted.sent(FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, null, 0));
@@ -496,13 +500,13 @@ class SnapshotTest {
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, elsewhere);
         follower.receive(3, chunk(id, 0, 4));
-        news(follower, new SnapshotNews.Damaged(id));
+        news(follower, new SnapshotEvent.Damaged(id));
         follower.sent();
         follower.receive(2, elsewhere);
         assertThat(follower.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, null, 0));
         follower.receive(2, chunk(id, 0, 4));
-        news(follower, new SnapshotNews.Damaged(id));
+        news(follower, new SnapshotEvent.Damaged(id));
         follower.receive(2, elsewhere);
         assertThat(follower.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(10, null, 0));
@@ -516,7 +520,7 @@ class SnapshotTest {
         for (int i = 0; i < 2; i++) {
             follower.receive(2, elsewhere);
             follower.receive(3, chunk(id, 0, 4));
-            news(follower, new SnapshotNews.Damaged(id));
+            news(follower, new SnapshotEvent.Damaged(id));
             follower.receive(2, elsewhere);
             assertThat(follower.sentTo(2, FetchSnapshot.class))
                     .as("which doesn't answer")
@@ -561,8 +565,8 @@ class SnapshotTest {
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 3);
         follower.syncAll();
         follower.effects();
-        news(follower, new SnapshotNews.Received(id, meta(5, 2)));
-        assertThat(work(follower, SnapshotWork.Restore.class)).isEmpty();
+        news(follower, new SnapshotEvent.Received(id, meta(5, 2)));
+        assertThat(work(follower, SnapshotTask.Restore.class)).isEmpty();
         assertThat(follower.core.last()).isEqualTo(at(5, 3));
         assertThat(follower.core.commitIndex()).isEqualTo(3);
     }
@@ -601,20 +605,20 @@ class SnapshotTest {
         follower.receive(2, chunk(id, 0, 10));
         Entry change = new Entry(5, 4, EntryKind.CONFIGURATION, 0, MembershipFormat.encode(FOUR));
         follower.append(2, 5, at(0, 0), List.of(entry(5, 1), entry(5, 2), entry(5, 3), change), 1);
-        news(follower, new SnapshotNews.Received(id, meta(5, 3)));
+        news(follower, new SnapshotEvent.Received(id, meta(5, 3)));
         assertThat(follower.core.last()).isEqualTo(at(5, 4));
         assertThat(follower.core.membership())
                 .as("an older snapshot's configuration never overwrites a newer one")
                 .isEqualTo(FOUR);
-        assertThat(work(follower, SnapshotWork.Restore.class)).hasSize(1);
+        assertThat(work(follower, SnapshotTask.Restore.class)).hasSize(1);
     }
 
     @Test
     void anInstalledSnapshotIsAcknowledgedOnceTheLogBehindItIsDurable() {
         CoreProbe follower = follower(1, 1);
         fetch(follower, meta(5, 9));
-        assertThat(work(follower, SnapshotWork.Restore.class))
-                .containsExactly(new SnapshotWork.Restore(meta(5, 9)));
+        assertThat(work(follower, SnapshotTask.Restore.class))
+                .containsExactly(new SnapshotTask.Restore(meta(5, 9)));
         assertThat(follower.sent(AppendAccepted.class)).isEmpty();
         follower.syncAll();
         assertThat(follower.sent(AppendAccepted.class)).containsExactly(new AppendAccepted(5, 9));
@@ -692,9 +696,9 @@ class SnapshotTest {
         follower.append(2, 5, at(0, 0), List.of(entry(5, 1), entry(5, 2), entry(5, 3)), 3);
         SnapshotMeta meta = take(follower);
         SnapshotId fetched = new SnapshotId(meta.position(), 100, 7);
-        news(follower, new SnapshotNews.Received(fetched, meta));
-        news(follower, new SnapshotNews.Taken(meta));
-        assertThat(work(follower, SnapshotWork.Drop.class))
+        news(follower, new SnapshotEvent.Received(fetched, meta));
+        news(follower, new SnapshotEvent.Taken(meta));
+        assertThat(work(follower, SnapshotTask.Drop.class))
                 .as("there is one file of a position, and the log is cut by it")
                 .isEmpty();
     }

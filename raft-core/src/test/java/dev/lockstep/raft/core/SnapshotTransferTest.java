@@ -10,6 +10,10 @@ import static dev.lockstep.raft.core.CoreProbe.members;
 import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -42,7 +46,7 @@ class SnapshotTransferTest {
         return new SnapshotMeta(at(term, index), 0, THREE, 0);
     }
 
-    private static <T extends SnapshotWork> List<T> work(CoreProbe probe, Class<T> kind) {
+    private static <T extends SnapshotTask> List<T> work(CoreProbe probe, Class<T> kind) {
         return probe.effects(Effect.Snapshots.class).stream()
                 .map(Effect.Snapshots::work)
                 .filter(kind::isInstance)
@@ -51,23 +55,23 @@ class SnapshotTransferTest {
     }
 
     private static List<LogPosition> dropped(CoreProbe probe) {
-        return work(probe, SnapshotWork.Drop.class).stream()
-                .map(SnapshotWork.Drop::position)
+        return work(probe, SnapshotTask.Drop.class).stream()
+                .map(SnapshotTask.Drop::position)
                 .toList();
     }
 
-    private static void news(CoreProbe probe, SnapshotNews news) {
-        if (news instanceof SnapshotNews.Taken taken) {
+    private static void news(CoreProbe probe, SnapshotEvent news) {
+        if (news instanceof SnapshotEvent.Taken taken) {
             probe.disk().publish(taken.meta());
-        } else if (news instanceof SnapshotNews.Received received) {
+        } else if (news instanceof SnapshotEvent.Received received) {
             probe.disk().publish(received.meta());
         }
         probe.event(new Event.Snapshots(news));
     }
 
     private static SnapshotMeta take(CoreProbe probe) {
-        news(probe, new SnapshotNews.Wanted());
-        return work(probe, SnapshotWork.Take.class).get(0).meta();
+        news(probe, new SnapshotEvent.Wanted());
+        return work(probe, SnapshotTask.Take.class).get(0).meta();
     }
 
     /** Leads term 5 with entries 1 to 5, all committed, of which server 3 holds none. */
@@ -85,7 +89,7 @@ class SnapshotTransferTest {
 
     /** Compacts all that the leader has. */
     private static CoreProbe compact(CoreProbe leader) {
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
         leader.syncAll();
         leader.effects();
         leader.sent();
@@ -98,7 +102,7 @@ class SnapshotTransferTest {
         leader.syncAll();
         leader.receive(2, new AppendAccepted(5, leader.core.last().index()));
         leader.effects();
-        news(leader, new SnapshotNews.Taken(take(leader)));
+        news(leader, new SnapshotEvent.Taken(take(leader)));
     }
 
     private static void beats(CoreProbe leader, int count, int... heard) {
@@ -141,7 +145,7 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         follower.receive(2, offer(index, index, 2));
         follower.receive(2, chunk(file(index), 0, 4));
-        news(follower, new SnapshotNews.Stored(file(index), 4));
+        news(follower, new SnapshotEvent.Stored(file(index), 4));
         follower.sent();
         follower.effects();
         return follower;
@@ -275,7 +279,7 @@ class SnapshotTransferTest {
         follower.receive(2, chunk(file(2), 0, 4));
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 2);
         follower.sent();
-        news(follower, new SnapshotNews.Stored(file(2), 4));
+        news(follower, new SnapshotEvent.Stored(file(2), 4));
         assertThat(follower.sent(FetchSnapshot.class)).isEmpty();
         follower.receive(2, offer(9, 4, 2));
         assertThat(follower.sent(FetchSnapshot.class))
@@ -287,18 +291,18 @@ class SnapshotTransferTest {
     void whatIsNotFetchedAnyFurtherIsDeleted() {
         CoreProbe caughtUp = withPart(3);
         caughtUp.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 2);
-        assertThat(work(caughtUp, SnapshotWork.Abandon.class)).as("it may be needed").isEmpty();
+        assertThat(work(caughtUp, SnapshotTask.Abandon.class)).as("it may be needed").isEmpty();
         caughtUp.append(2, 5, at(5, 3), List.of(), 3);
         caughtUp.append(2, 5, at(5, 3), List.of(), 3);
-        assertThat(work(caughtUp, SnapshotWork.Abandon.class)).hasSize(1);
+        assertThat(work(caughtUp, SnapshotTask.Abandon.class)).hasSize(1);
 
         CoreProbe withoutSource = withPart(9);
         withoutSource.receive(2, SnapshotChunk.NONE);
-        assertThat(work(withoutSource, SnapshotWork.Abandon.class)).hasSize(1);
+        assertThat(work(withoutSource, SnapshotTask.Abandon.class)).hasSize(1);
 
         CoreProbe whole = follower();
         fetch(whole, 9);
-        assertThat(work(whole, SnapshotWork.Abandon.class)).isEmpty();
+        assertThat(work(whole, SnapshotTask.Abandon.class)).isEmpty();
     }
 
     @Test
@@ -306,7 +310,7 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         follower.receive(2, offer(9, 9, 2));
         follower.receive(2, chunk(file(9), 0, 10));
-        news(follower, new SnapshotNews.Unusable(file(9)));
+        news(follower, new SnapshotEvent.Unusable(file(9)));
         follower.sent();
         follower.receive(2, offer(9, 9, 2));
         assertThat(follower.sent(FetchSnapshot.class))
@@ -317,7 +321,7 @@ class SnapshotTransferTest {
     private static void fetch(CoreProbe follower, long index) {
         follower.receive(2, offer(index, index, 2));
         follower.receive(2, chunk(file(index), 0, 10));
-        news(follower, new SnapshotNews.Received(file(index), meta(5, index)));
+        news(follower, new SnapshotEvent.Received(file(index), meta(5, index)));
     }
 
     @Test
@@ -343,7 +347,7 @@ class SnapshotTransferTest {
         while (follower.core.role() == Role.FOLLOWER) {
             follower.passTime(HEARTBEAT_NANOS);
         }
-        news(follower, new SnapshotNews.Received(file(9), meta(5, 9)));
+        news(follower, new SnapshotEvent.Received(file(9), meta(5, 9)));
         assertThat(follower.core.firstIndex()).isEqualTo(1);
         assertThat(dropped(follower)).isEmpty();
         follower.sent();
@@ -351,9 +355,9 @@ class SnapshotTransferTest {
         follower.receive(2, offer(9, 9, 2));
 
         assertThat(follower.core.firstIndex()).isEqualTo(10);
-        assertThat(work(follower, SnapshotWork.Restore.class)).hasSize(1);
+        assertThat(work(follower, SnapshotTask.Restore.class)).hasSize(1);
         assertThat(dropped(follower)).isEmpty();
-        assertThat(work(follower, SnapshotWork.StoreChunk.class)).isEmpty();
+        assertThat(work(follower, SnapshotTask.StoreChunk.class)).isEmpty();
     }
 
     @Test
@@ -364,8 +368,8 @@ class SnapshotTransferTest {
         while (follower.core.role() == Role.FOLLOWER) {
             follower.passTime(HEARTBEAT_NANOS);
         }
-        news(follower, new SnapshotNews.Received(file(2), meta(5, 2)));
-        news(follower, new SnapshotNews.Received(file(9), meta(5, 9)));
+        news(follower, new SnapshotEvent.Received(file(2), meta(5, 2)));
+        news(follower, new SnapshotEvent.Received(file(9), meta(5, 9)));
         assertThat(dropped(follower)).as("the older one").containsExactly(at(5, 2));
     }
 
@@ -399,11 +403,11 @@ class SnapshotTransferTest {
             while (!onTheWay.isEmpty() && onTheWay.element().atBeat == beat) {
                 follower.receive(holder, onTheWay.remove().part);
             }
-            for (SnapshotWork.StoreChunk part : work(follower, SnapshotWork.StoreChunk.class)) {
+            for (SnapshotTask.StoreChunk part : work(follower, SnapshotTask.StoreChunk.class)) {
                 if (part.offset() == 9) {
                     return parts;
                 }
-                news(follower, new SnapshotNews.Stored(file(9), part.offset() + 1));
+                news(follower, new SnapshotEvent.Stored(file(9), part.offset() + 1));
             }
             follower.passTime(HEARTBEAT_NANOS);
         }
@@ -425,15 +429,15 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         follower.receive(2, offer(9, 9, 3));
         follower.receive(3, chunk(file(9), 0, 4));
-        news(follower, new SnapshotNews.Stored(file(9), 4));
+        news(follower, new SnapshotEvent.Stored(file(9), 4));
         patience(follower);
         follower.receive(2, offer(9, 9, 3));
         assertThat(follower.sentTo(2, FetchSnapshot.class)).hasSize(1);
         follower.receive(2, SnapshotChunk.NONE);
         follower.effects();
         follower.receive(3, chunk(file(9), 4, 8));
-        assertThat(work(follower, SnapshotWork.StoreChunk.class)).hasSize(1);
-        news(follower, new SnapshotNews.Stored(file(9), 8));
+        assertThat(work(follower, SnapshotTask.StoreChunk.class)).hasSize(1);
+        news(follower, new SnapshotEvent.Stored(file(9), 8));
         assertThat(follower.sentTo(3, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, file(9), 8));
     }
@@ -443,9 +447,9 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         follower.receive(2, offer(9, 9, 3));
         follower.receive(3, chunk(file(9), 0, 4));
-        news(follower, new SnapshotNews.Stored(file(9), 4));
+        news(follower, new SnapshotEvent.Stored(file(9), 4));
         int beats = 0;
-        while (work(follower, SnapshotWork.Abandon.class).isEmpty()) {
+        while (work(follower, SnapshotTask.Abandon.class).isEmpty()) {
             follower.receive(2, beats % 5 == 0 ? offer(9, 9, 3) : new Heartbeat(5, 0, 0));
             if (!follower.sentTo(2, FetchSnapshot.class).isEmpty()) {
                 follower.receive(2, SnapshotChunk.NONE);
@@ -490,7 +494,7 @@ class SnapshotTransferTest {
         SnapshotMeta early = take(follower);
         fetch(follower, 9);
         follower.effects();
-        news(follower, new SnapshotNews.Taken(early));
+        news(follower, new SnapshotEvent.Taken(early));
         assertThat(dropped(follower)).containsExactly(at(5, 3));
     }
 
@@ -499,7 +503,7 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 3);
         follower.syncAll();
-        news(follower, new SnapshotNews.Taken(take(follower)));
+        news(follower, new SnapshotEvent.Taken(take(follower)));
         follower.effects();
         fetch(follower, 9);
         assertThat(dropped(follower)).containsExactly(at(5, 3));
@@ -512,11 +516,11 @@ class SnapshotTransferTest {
         follower.receive(2, chunk(file(2), 0, 10));
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 3);
         follower.syncAll();
-        news(follower, new SnapshotNews.Received(file(2), meta(5, 2)));
+        news(follower, new SnapshotEvent.Received(file(2), meta(5, 2)));
         assertThat(dropped(follower)).containsExactly(at(5, 2));
-        news(follower, new SnapshotNews.Taken(take(follower)));
+        news(follower, new SnapshotEvent.Taken(take(follower)));
         follower.effects();
-        news(follower, new SnapshotNews.Received(file(3), meta(5, 3)));
+        news(follower, new SnapshotEvent.Received(file(3), meta(5, 3)));
         assertThat(dropped(follower)).as("there is one file of a position").isEmpty();
     }
 
@@ -525,12 +529,12 @@ class SnapshotTransferTest {
         CoreProbe follower = follower();
         fetch(follower, 3);
         follower.syncAll();
-        news(follower, new SnapshotNews.Taken(meta(5, 3)));
+        news(follower, new SnapshotEvent.Taken(meta(5, 3)));
         follower.append(2, 5, at(5, 3), logFrom(4, 5), 4);
         follower.syncAll();
         follower.event(new Event.Applied(4));
         follower.effects();
-        news(follower, new SnapshotNews.Taken(take(follower)));
+        news(follower, new SnapshotEvent.Taken(take(follower)));
         assertThat(dropped(follower)).containsExactly(at(5, 3));
     }
 
@@ -543,10 +547,10 @@ class SnapshotTransferTest {
         follower.syncAll();
         follower.append(2, 5, at(5, 9), logFrom(10, 5, 5), 11);
         follower.syncAll();
-        assertThat(work(follower, SnapshotWork.Take.class)).isEmpty();
+        assertThat(work(follower, SnapshotTask.Take.class)).isEmpty();
         follower.append(2, 5, at(5, 11), logFrom(12, 5), 12);
         follower.syncAll();
-        assertThat(work(follower, SnapshotWork.Take.class))
+        assertThat(work(follower, SnapshotTask.Take.class))
                 .extracting(taken -> taken.meta().position())
                 .containsExactly(at(5, 12));
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.Payload;
@@ -18,36 +19,36 @@ class SnapshotWorkTest {
             new SnapshotMeta(POSITION, 0, Membership.ofVoters(List.of(Driven.N1)), 0);
     private static final SnapshotId FILE = new SnapshotId(POSITION, 10, 1);
 
-    private static final class Log implements SnapshotWork.Runner {
+    private static final class Log implements SnapshotTask.Runner {
         final List<String> done = new ArrayList<>();
 
         @Override
-        public void take(SnapshotWork.Take work) {
+        public void take(SnapshotTask.Take work) {
             done.add("take " + work.meta().position());
         }
 
         @Override
-        public void restore(SnapshotWork.Restore work) {
+        public void restore(SnapshotTask.Restore work) {
             done.add("restore " + work.meta().position());
         }
 
         @Override
-        public void sendChunk(SnapshotWork.SendChunk work) {
+        public void sendChunk(SnapshotTask.SendChunk work) {
             done.add("send to " + work.to().node());
         }
 
         @Override
-        public void storeChunk(SnapshotWork.StoreChunk work) {
+        public void storeChunk(SnapshotTask.StoreChunk work) {
             done.add("store at " + work.offset());
         }
 
         @Override
-        public void abandon(SnapshotWork.Abandon work) {
+        public void abandon(SnapshotTask.Abandon work) {
             done.add("abandon");
         }
 
         @Override
-        public void drop(SnapshotWork.Drop work) {
+        public void drop(SnapshotTask.Drop work) {
             done.add("drop " + work.position());
         }
     }
@@ -55,15 +56,15 @@ class SnapshotWorkTest {
     @Test
     void eachKindIsDoneByItsOwnMethodAndOnce() {
         Log log = new Log();
-        List<SnapshotWork> all =
+        List<SnapshotTask> all =
                 List.of(
-                        new SnapshotWork.Take(META),
-                        new SnapshotWork.Restore(META),
-                        new SnapshotWork.SendChunk(Driven.N2, POSITION, null, 0, 4),
-                        new SnapshotWork.StoreChunk(FILE, 4, Payload.of("4567")),
-                        new SnapshotWork.Abandon(),
-                        new SnapshotWork.Drop(POSITION));
-        for (SnapshotWork work : all) {
+                        new SnapshotTask.Take(META),
+                        new SnapshotTask.Restore(META),
+                        new SnapshotTask.SendChunk(Driven.N2, POSITION, null, 0, 4),
+                        new SnapshotTask.StoreChunk(FILE, 4, Payload.of("4567")),
+                        new SnapshotTask.Abandon(),
+                        new SnapshotTask.Drop(POSITION));
+        for (SnapshotTask work : all) {
             work.runOn(log);
         }
         assertThat(log.done)

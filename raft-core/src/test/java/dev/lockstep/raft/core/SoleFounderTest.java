@@ -5,6 +5,8 @@ import static dev.lockstep.raft.core.Driven.N2;
 import static dev.lockstep.raft.core.Driven.N3;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.FoundingState;

@@ -5,6 +5,7 @@ import static dev.lockstep.raft.core.CoreProbe.id;
 import static dev.lockstep.raft.core.CoreProbe.members;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.InstallPosition;

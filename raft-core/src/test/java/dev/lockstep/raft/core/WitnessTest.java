@@ -10,6 +10,10 @@ import static dev.lockstep.raft.core.CoreProbe.log;
 import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FetchSnapshot;
@@ -134,7 +138,7 @@ class WitnessTest {
         witness.syncAll();
         SnapshotMeta meta = take(witness);
         assertThat(meta.position()).isEqualTo(at(5, 3));
-        witness.event(new Event.Snapshots(new SnapshotNews.Taken(meta)));
+        witness.event(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         assertThat(witness.effects(Effect.Persist.class))
                 .last()
                 .satisfies(cut -> assertThat(cut.base()).isEqualTo(at(5, 3)));
@@ -149,7 +153,7 @@ class WitnessTest {
         witness.receive(2, new InstallPosition(TERM, meta));
         assertThat(witness.effects(Effect.Snapshots.class)).as("once at a time").isEmpty();
         assertThat(witness.core.last()).as("not before it is durable").isEqualTo(at(1, 1));
-        witness.event(new Event.Snapshots(new SnapshotNews.Taken(meta)));
+        witness.event(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         witness.syncAll();
         assertThat(witness.core.last()).isEqualTo(at(4, 90));
         assertThat(witness.core.commitIndex()).isEqualTo(90);
@@ -201,7 +205,7 @@ class WitnessTest {
     private static SnapshotMeta take(CoreProbe probe) {
         List<Effect.Snapshots> work = probe.effects(Effect.Snapshots.class);
         assertThat(work).hasSize(1);
-        return ((SnapshotWork.Take) work.get(0).work()).meta();
+        return ((SnapshotTask.Take) work.get(0).work()).meta();
     }
 
     // ---- what it is told, and when ----
@@ -448,7 +452,7 @@ class WitnessTest {
         leader.propose(2);
         leader.syncAll();
         receive(leader, id(2), new AppendAccepted(TERM, 3));
-        leader.event(new Event.Snapshots(new SnapshotNews.Taken(meta)));
+        leader.event(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         assertThat(leader.sentTo(witness(3), InstallPosition.class)).isEmpty();
         receive(leader, witness(3), new FetchSnapshot(2, null, 0));
         assertThat(leader.sentTo(witness(3), InstallPosition.class))
@@ -466,7 +470,7 @@ class WitnessTest {
         leader.propose(2);
         leader.syncAll();
         receive(leader, id(2), new AppendAccepted(TERM, 3));
-        leader.event(new Event.Snapshots(new SnapshotNews.Taken(meta)));
+        leader.event(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         assertThat(leader.sentTo(witness(3), InstallPosition.class))
                 .containsExactly(new InstallPosition(TERM, meta));
         assertThat(leader.sent(InstallSnapshot.class)).isEmpty();

@@ -3,7 +3,7 @@ package dev.lockstep.raft.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.lockstep.raft.core.Event;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;

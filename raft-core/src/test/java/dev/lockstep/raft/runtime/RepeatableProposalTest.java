@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.Effect;
+import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.Entry;

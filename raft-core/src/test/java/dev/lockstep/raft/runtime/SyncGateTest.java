@@ -2,8 +2,8 @@ package dev.lockstep.raft.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.PersistToken;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.testkit.explore;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.PersistToken;
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.explore;
 
-import dev.lockstep.raft.core.Effect;
+import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package dev.lockstep.raft.testkit.scenario;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.lockstep.raft.core.Event;
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.SnapshotNews;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
@@ -135,7 +135,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
             case "advance" -> node.advance(command.number("ms"));
             case "timeout" -> node.timeout();
             case "connected" -> node.step(new Event.Connected(NodeId.of(command.value("peer"))));
-            case "snapshot" -> node.step(new Event.Snapshots(new SnapshotNews.Wanted()));
+            case "snapshot" -> node.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
             case "written" -> node.written(!command.has("fails"));
             case "disconnected" ->
                     node.step(new Event.Disconnected(NodeId.of(command.value("peer"))));

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit.scenario;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Ticket;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.testkit.scenario;
 
-import dev.lockstep.raft.core.Effect;
-import dev.lockstep.raft.core.Event;
-import dev.lockstep.raft.core.PersistToken;
 import dev.lockstep.raft.core.RaftCore;
-import dev.lockstep.raft.core.SnapshotWork;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
@@ -270,7 +270,7 @@ final class ScenarioNode implements Effect.Runner {
         output.add(id.node() + ": " + what);
     }
 
-    private void post(SnapshotWork.SendChunk work, SnapshotChunk chunk) {
+    private void post(SnapshotTask.SendChunk work, SnapshotChunk chunk) {
         say("send " + EffectText.node(work.to()) + " " + EffectText.of(chunk));
         outbox.add(new Posted(id, work.to(), chunk));
     }

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.testkit.scenario;
 
-import dev.lockstep.raft.core.SnapshotNews;
-import dev.lockstep.raft.core.SnapshotWork;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
@@ -17,19 +17,19 @@ import org.jspecify.annotations.Nullable;
  * The snapshots of one node of a scenario: files of ten bytes, no two the same, that are durable
  * when the scenario says so.
  */
-final class ScenarioSnapshots implements SnapshotWork.Runner {
+final class ScenarioSnapshots implements SnapshotTask.Runner {
     private static final int BYTES = 10;
 
     private final int node;
     private final Map<SnapshotId, SnapshotMeta> files;
     private final TreeMap<Long, SnapshotId> published = new TreeMap<>();
-    private final ArrayDeque<SnapshotWork> waiting = new ArrayDeque<>();
+    private final ArrayDeque<SnapshotTask> waiting = new ArrayDeque<>();
     private final Consumer<String> output;
     private final Sender sender;
 
     /** Takes a message that is to leave. */
     interface Sender {
-        void send(SnapshotWork.SendChunk work, SnapshotChunk chunk);
+        void send(SnapshotTask.SendChunk work, SnapshotChunk chunk);
     }
 
     /**
@@ -56,29 +56,29 @@ final class ScenarioSnapshots implements SnapshotWork.Runner {
     }
 
     /** The oldest that waits to be written is durable, or can't be written. */
-    SnapshotNews written(boolean well) {
-        SnapshotWork work = waiting.removeFirst();
-        if (work instanceof SnapshotWork.Take take) {
+    SnapshotEvent written(boolean well) {
+        SnapshotTask work = waiting.removeFirst();
+        if (work instanceof SnapshotTask.Take take) {
             if (!well) {
-                return new SnapshotNews.Failed(take.meta());
+                return new SnapshotEvent.Failed(take.meta());
             }
             publish(new SnapshotId(take.meta().position(), BYTES, node), take.meta());
-            return new SnapshotNews.Taken(take.meta());
+            return new SnapshotEvent.Taken(take.meta());
         }
-        SnapshotWork.StoreChunk chunk = (SnapshotWork.StoreChunk) work;
+        SnapshotTask.StoreChunk chunk = (SnapshotTask.StoreChunk) work;
         long end = chunk.offset() + chunk.bytes().size();
         if (!well) {
-            return new SnapshotNews.Unusable(chunk.id());
+            return new SnapshotEvent.Unusable(chunk.id());
         }
         if (end < chunk.id().bytes()) {
-            return new SnapshotNews.Stored(chunk.id(), end);
+            return new SnapshotEvent.Stored(chunk.id(), end);
         }
         SnapshotMeta meta = files.get(chunk.id());
         if (meta == null) {
             throw new IllegalArgumentException("nobody has made " + chunk.id());
         }
         publish(chunk.id(), meta);
-        return new SnapshotNews.Received(chunk.id(), meta);
+        return new SnapshotEvent.Received(chunk.id(), meta);
     }
 
     private void publish(SnapshotId id, SnapshotMeta meta) {
@@ -87,13 +87,13 @@ final class ScenarioSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void take(SnapshotWork.Take work) {
+    public void take(SnapshotTask.Take work) {
         waiting.add(work);
         output.accept("take snapshot " + text(work.meta()));
     }
 
     @Override
-    public void restore(SnapshotWork.Restore work) {
+    public void restore(SnapshotTask.Restore work) {
         output.accept("restore snapshot " + text(work.meta()));
     }
 
@@ -106,7 +106,7 @@ final class ScenarioSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void sendChunk(SnapshotWork.SendChunk work) {
+    public void sendChunk(SnapshotTask.SendChunk work) {
         SnapshotId id = published.get(work.position().index());
         boolean fits = id != null && (work.wanted() == null || work.wanted().equals(id));
         int size = (int) Math.min(work.maxBytes(), BYTES - work.offset());
@@ -119,7 +119,7 @@ final class ScenarioSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void storeChunk(SnapshotWork.StoreChunk work) {
+    public void storeChunk(SnapshotTask.StoreChunk work) {
         waiting.add(work);
         output.accept(
                 "store "
@@ -131,12 +131,12 @@ final class ScenarioSnapshots implements SnapshotWork.Runner {
     }
 
     @Override
-    public void abandon(SnapshotWork.Abandon work) {
+    public void abandon(SnapshotTask.Abandon work) {
         output.accept("drop what was fetched of a snapshot");
     }
 
     @Override
-    public void drop(SnapshotWork.Drop work) {
+    public void drop(SnapshotTask.Drop work) {
         LogPosition position = work.position();
         output.accept("drop snapshot " + position);
         published.remove(position.index());

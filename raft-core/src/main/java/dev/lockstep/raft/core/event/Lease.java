@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core;
+package dev.lockstep.raft.core.event;
 
 /**
  * Until when no other leader can have been elected, by the clocks of the host that got it (§6.4.1).
@@ -12,7 +12,7 @@ public record Lease(long untilNanos, long offsetNanos) {
     /**
      * Two clocks that are read one after the other, one of them in milliseconds, differ so much.
      */
-    static final long CLOCK_SLACK_NANOS = 20_000_000;
+    public static final long CLOCK_SLACK_NANOS = 20_000_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -22,7 +22,7 @@ public record Lease(long untilNanos, long offsetNanos) {
                 && Math.abs(offset(nowNanos, wallMillis) - offsetNanos) <= CLOCK_SLACK_NANOS;
     }
 
-    static long offset(long nowNanos, long wallMillis) {
+    public static long offset(long nowNanos, long wallMillis) {
         return wallMillis * NANOS_PER_MILLI - nowNanos;
     }
 }

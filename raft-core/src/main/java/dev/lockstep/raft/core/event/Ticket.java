@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core;
+package dev.lockstep.raft.core.event;
 
 import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,6 @@
-package dev.lockstep.raft.core;
+package dev.lockstep.raft.core.event;
 
+import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -112,7 +113,7 @@ public sealed interface Event {
     record Applied(long index) implements Event {}
 
     /** Something that concerns snapshots. */
-    record Snapshots(SnapshotNews news) implements Event {}
+    record Snapshots(SnapshotEvent news) implements Event {}
 
     /** The state machine has applied an entry that asks for this hash. */
     record Hashed(StateHash hash) implements Event {}

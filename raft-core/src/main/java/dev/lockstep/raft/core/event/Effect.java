@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core;
+package dev.lockstep.raft.core.event;
 
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -178,7 +178,7 @@ public sealed interface Effect {
      * @param wasAsked whether the successor was asked to campaign: it may still do so
      */
     record TransferAborted(long id, String reason, boolean wasAsked) implements Effect {
-        TransferAborted(long id, String reason) {
+        public TransferAborted(long id, String reason) {
             this(id, reason, false);
         }
 
@@ -264,7 +264,7 @@ public sealed interface Effect {
     }
 
     /** Something that concerns snapshots. */
-    record Snapshots(SnapshotWork work) implements Effect {
+    record Snapshots(SnapshotTask work) implements Effect {
         @Override
         public void runOn(Runner runner) {
             runner.snapshots(this);

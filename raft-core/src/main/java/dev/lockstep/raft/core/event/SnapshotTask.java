@@ -1,4 +1,4 @@
-package dev.lockstep.raft.core;
+package dev.lockstep.raft.core.event;
 
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
@@ -8,7 +8,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import org.jspecify.annotations.Nullable;
 
 /** What a core asks for concerning snapshots, each an {@link Effect.Snapshots}. */
-public sealed interface SnapshotWork {
+public sealed interface SnapshotTask {
     void runOn(Runner runner);
 
     /** One method for each kind. */
@@ -29,10 +29,10 @@ public sealed interface SnapshotWork {
     /**
      * Takes a snapshot of the state machine as it is behind every {@link Effect.Apply} before and
      * none after, or, by reference, of what is beside it; then the state machine has made its own
-     * state durable first. Answered by {@link SnapshotNews.Taken} once it is durable, or {@link
-     * SnapshotNews.Failed}.
+     * state durable first. Answered by {@link SnapshotEvent.Taken} once it is durable, or {@link
+     * SnapshotEvent.Failed}.
      */
-    record Take(SnapshotMeta meta) implements SnapshotWork {
+    record Take(SnapshotMeta meta) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.take(this);
@@ -43,7 +43,7 @@ public sealed interface SnapshotWork {
      * Puts the state of a durable snapshot in place of the state machine's, behind every {@link
      * Effect.Apply} before and before every one after; answered by {@link Event.Applied}.
      */
-    record Restore(SnapshotMeta meta) implements SnapshotWork {
+    record Restore(SnapshotMeta meta) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.restore(this);
@@ -61,7 +61,7 @@ public sealed interface SnapshotWork {
             @Nullable SnapshotId wanted,
             long offset,
             int maxBytes)
-            implements SnapshotWork {
+            implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.sendChunk(this);
@@ -70,10 +70,10 @@ public sealed interface SnapshotWork {
 
     /**
      * Writes the next part of a snapshot that is being fetched; at offset 0 begins anew. Answered
-     * by {@link SnapshotNews.Stored}, by {@link SnapshotNews.Received} once all of it is checked
-     * and durable, or {@link SnapshotNews.Unusable}.
+     * by {@link SnapshotEvent.Stored}, by {@link SnapshotEvent.Received} once all of it is checked
+     * and durable, or {@link SnapshotEvent.Unusable}.
      */
-    record StoreChunk(SnapshotId id, long offset, Payload bytes) implements SnapshotWork {
+    record StoreChunk(SnapshotId id, long offset, Payload bytes) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.storeChunk(this);
@@ -81,7 +81,7 @@ public sealed interface SnapshotWork {
     }
 
     /** Deletes what was stored of a snapshot that isn't fetched any further. */
-    record Abandon() implements SnapshotWork {
+    record Abandon() implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.abandon(this);
@@ -89,7 +89,7 @@ public sealed interface SnapshotWork {
     }
 
     /** Deletes the snapshot of a position. */
-    record Drop(LogPosition position) implements SnapshotWork {
+    record Drop(LogPosition position) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.drop(this);
