@@ -10,10 +10,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that a replica keeps beside its state machine about the entries that it applied: sessions,
- * and the hash of the log. A section of every snapshot.
+ * The replicated state that Lockstep keeps alongside the state machine: client sessions and the log
+ * hash. It forms one section of every snapshot.
  *
- * <p>Not thread-safe: it belongs to the loop that applies.
+ * <p>Not thread-safe; confined to the apply thread.
  */
 public final class AppliedState {
     private static final byte FORMAT = 1;
@@ -24,11 +24,11 @@ public final class AppliedState {
     private long index;
 
     /**
-     * Applies one committed entry, the one after the last.
+     * Applies the next committed entry.
      *
-     * @param machine runs a command on the user's state machine; what it throws comes out of here,
-     *     and then nothing may be applied any more
-     * @return what whoever proposed the entry is answered; null when nobody proposes such entries
+     * @param machine runs a command on the state machine. If it throws, the exception propagates
+     *     and no further entries may be applied
+     * @return the response for the proposer, or {@code null} for kinds that clients do not propose
      */
     public @Nullable Payload apply(Entry entry, UnaryOperator<Payload> machine) {
         assert entry.index() > index : entry + " applied after " + index;
@@ -44,14 +44,14 @@ public final class AppliedState {
         };
     }
 
-    /** The index of the last entry applied. */
+    /** Returns the index of the last applied entry. */
     public long index() {
         return index;
     }
 
     /**
-     * Whether an entry that ends idle sessions is wanted at {@code entryMillis}: one may have been
-     * unused for so long, or their time runs no further without an entry.
+     * Returns whether the leader should append an expiry entry at {@code entryMillis}: a session
+     * may have timed out, or session time cannot advance further without an entry.
      */
     public boolean needsExpiry(long entryMillis, long idleMillis) {
         return sessions.needsEntry(entryMillis, idleMillis);
@@ -62,16 +62,16 @@ public final class AppliedState {
     }
 
     /**
-     * What this replica has made of the log so far.
+     * Returns the hashes of the current state.
      *
-     * @param machine the state machine's own hash, if it has one
+     * @param machine the state machine's hash, if it provides one
      */
     public StateHash hash(OptionalLong machine) {
         return new StateHash(
                 index, log.value(), sessions.hash(), machine.isPresent(), machine.orElse(0));
     }
 
-    /** For a snapshot at {@link #index}; equal states have equal bytes. */
+    /** Serializes the state for a snapshot at {@link #index}. Equal states produce equal bytes. */
     public Payload save() {
         ByteBuffer bytes =
                 ByteBuffer.allocate(Math.toIntExact(HEADER_BYTES + sessions.sizeBytes()));
@@ -81,9 +81,9 @@ public final class AppliedState {
     }
 
     /**
-     * Becomes what {@link #save} wrote.
+     * Replaces the state with the output of {@link #save}.
      *
-     * @throws IllegalArgumentException for other bytes; then this must not be used any more
+     * @throws IllegalArgumentException if the bytes are malformed; this object is then unusable
      */
     public void restore(Payload saved) {
         ByteBuffer bytes = saved.asByteBuffer();
@@ -91,17 +91,20 @@ public final class AppliedState {
             byte format = bytes.get();
             if (format != FORMAT) {
                 throw new IllegalArgumentException(
-                        "the sessions are saved in format " + format + ", known is " + FORMAT);
+                        "the saved sessions have format "
+                                + format
+                                + "; this version reads format "
+                                + FORMAT);
             }
             index = bytes.getLong();
             log.restore(bytes.getLong());
             sessions.readFrom(bytes);
         } catch (BufferUnderflowException | NegativeArraySizeException e) {
-            throw new IllegalArgumentException("the saved sessions end too early", e);
+            throw new IllegalArgumentException("the saved sessions are truncated", e);
         }
         if (bytes.hasRemaining()) {
             throw new IllegalArgumentException(
-                    bytes.remaining() + " bytes follow the saved sessions");
+                    bytes.remaining() + " unexpected bytes follow the saved sessions");
         }
     }
 }

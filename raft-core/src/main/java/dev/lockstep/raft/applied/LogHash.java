@@ -5,8 +5,8 @@ import dev.lockstep.raft.model.Payload;
 import java.util.zip.CRC32C;
 
 /**
- * A running hash over all that entries say, in log order. Two replicas that have applied up to the
- * same index have the same, unless the log of one isn't what was committed.
+ * A running hash of all applied entries. It is equal on replicas at the same index, unless one has
+ * applied something other than the committed log.
  */
 final class LogHash {
     private final CRC32C checksum = new CRC32C();

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.applied;
 
-/** A 64-bit hash that depends on the order of what it is given. Finds mistakes, not attackers. */
+/** An order-sensitive, non-cryptographic 64-bit hash. */
 final class Mix {
     private static final long GOLDEN = 0x9e3779b97f4a7c15L;
 
@@ -10,7 +10,7 @@ final class Mix {
         return finish(hash + GOLDEN ^ finish(value + GOLDEN));
     }
 
-    /** The finalizer of SplitMix64: each bit of the value moves every bit of the result. */
+    /** The SplitMix64 finalizer: every input bit affects every output bit. */
     private static long finish(long value) {
         long mixed = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;

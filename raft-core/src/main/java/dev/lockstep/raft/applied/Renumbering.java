@@ -7,20 +7,21 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 
 /**
- * Moves a log behind a snapshot to higher positions, as a restore from a backup does so that no
- * position is given out twice. A session is named by the index of the entry that opened it: where
- * that entry moves, whatever names the session moves along, or a command that ran would be taken
- * for one of a session that is gone.
+ * Shifts the entries after a snapshot to higher terms and indexes, so that a group restored from a
+ * backup never reuses a position.
  *
- * @param behind the position of the snapshot before the move; zero when there is none
- * @param byTerm how much is added to every term
- * @param byIndex how much is added to every index
+ * <p>A session ID contains the index of the entry that opened it. If that entry moves, all
+ * references to the session must move too, or its commands would be replayed as expired.
+ *
+ * @param behind the snapshot's original position, or zero if there is no snapshot
+ * @param byTerm the amount added to every term
+ * @param byIndex the amount added to every index
  */
 public record Renumbering(LogPosition behind, long byTerm, long byIndex) {
     public Renumbering {
         if (byTerm < 0 || byIndex < 0) {
             throw new IllegalArgumentException(
-                    "positions never go back: " + byTerm + ", " + byIndex);
+                    "term and index offsets must not be negative: " + byTerm + ", " + byIndex);
         }
     }
 
@@ -30,7 +31,9 @@ public record Renumbering(LogPosition behind, long byTerm, long byIndex) {
     }
 
     /**
-     * @throws ArithmeticException when the sum is no term or index any more
+     * Shifts an entry and the session ID in its payload.
+     *
+     * @throws ArithmeticException if the term or index overflows
      */
     public Entry move(Entry entry) {
         LogPosition to = move(entry.position());

@@ -8,22 +8,22 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open session (§6.3). Below the watermark every sequence is settled: its client waits for no
- * answer, and it never runs again. From there on the answers of those that ran are kept.
+ * One open session (§6.3). Sequence numbers below the watermark are settled: the client awaits no
+ * response to them, and they never run again. Responses at or above the watermark are retained.
  */
 final class Session {
-    private static final int OWN_BYTES = 8 + 8 + 4 + 8 + 8 + 4;
+    private static final int HEADER_BYTES = 8 + 8 + 4 + 8 + 8 + 4;
 
     final SessionId id;
     final int maxAnswers;
 
-    /** The sessions' time when it was used last. */
+    /** The session time of the last use. */
     long usedMillis;
 
     long watermark;
 
-    /** Encoded, by sequence, none below the watermark. */
-    final TreeMap<Long, Payload> answers = new TreeMap<>();
+    /** Encoded responses by sequence number, none below the watermark. */
+    final TreeMap<Long, Payload> responses = new TreeMap<>();
 
     Session(SessionId id, int maxAnswers, long usedMillis, long watermark) {
         this.id = id;
@@ -33,54 +33,54 @@ final class Session {
     }
 
     boolean isUnused() {
-        return watermark == 1 && answers.isEmpty();
+        return watermark == 1 && responses.isEmpty();
     }
 
-    /** Returns how much smaller that makes it. */
+    /** Discards settled responses and returns the number of bytes freed. */
     long raiseWatermark(long lowestUnanswered) {
         if (lowestUnanswered <= watermark) {
             return 0;
         }
         watermark = lowestUnanswered;
-        Map<Long, Payload> settled = answers.headMap(watermark);
+        Map<Long, Payload> settled = responses.headMap(watermark);
         long freed = sizeBytes(settled);
         settled.clear();
         return freed;
     }
 
-    /** In a snapshot. */
+    /** Returns the serialized size. */
     long sizeBytes() {
-        return OWN_BYTES + sizeBytes(answers);
+        return HEADER_BYTES + sizeBytes(responses);
     }
 
-    private static long sizeBytes(Map<Long, Payload> answers) {
+    private static long sizeBytes(Map<Long, Payload> responses) {
         long bytes = 0;
-        for (Payload answer : answers.values()) {
-            bytes += sizeBytes(answer);
+        for (Payload response : responses.values()) {
+            bytes += sizeBytes(response);
         }
         return bytes;
     }
 
-    static long sizeBytes(Payload answer) {
-        return Long.BYTES + Integer.BYTES + (long) answer.size();
+    static long sizeBytes(Payload response) {
+        return Long.BYTES + Integer.BYTES + (long) response.size();
     }
 
-    @Nullable Payload answerTo(long sequence) {
-        return answers.get(sequence);
+    @Nullable Payload responseTo(long sequence) {
+        return responses.get(sequence);
     }
 
     boolean isFull() {
-        return answers.size() >= maxAnswers;
+        return responses.size() >= maxAnswers;
     }
 
     long hash(long from, CRC32C checksum) {
         long hash = Mix.of(Mix.of(from, id.index()), id.nonce());
         hash = Mix.of(Mix.of(hash, maxAnswers), usedMillis);
-        hash = Mix.of(Mix.of(hash, watermark), answers.size());
-        for (Map.Entry<Long, Payload> answer : answers.entrySet()) {
+        hash = Mix.of(Mix.of(hash, watermark), responses.size());
+        for (Map.Entry<Long, Payload> response : responses.entrySet()) {
             checksum.reset();
-            answer.getValue().addTo(checksum);
-            hash = Mix.of(Mix.of(hash, answer.getKey()), checksum.getValue());
+            response.getValue().addTo(checksum);
+            hash = Mix.of(Mix.of(hash, response.getKey()), checksum.getValue());
         }
         return hash;
     }

@@ -4,25 +4,32 @@ import dev.lockstep.raft.model.Payload;
 import java.nio.ByteBuffer;
 
 /**
- * What a replica answers to an entry of a session: a byte that says how it went, and the answer.
+ * The response to a session entry, encoded as an outcome byte followed by the data.
  *
- * @param outcome how it went
- * @param answer the state machine's, or the index of a session that was opened; else empty
+ * @param outcome the outcome
+ * @param answer the state machine's response, or the index of a newly opened session; otherwise
+ *     empty
  */
 public record SessionAnswer(Outcome outcome, Payload answer) {
-    /** How it went. The codes stand in snapshots and on the wire, and never change. */
+    /**
+     * The outcome of a session entry. The codes appear in snapshots and on the wire, and never
+     * change.
+     */
     public enum Outcome {
-        /** It took effect, now or at an earlier try. */
+        /** The command took effect, in this attempt or an earlier one. */
         DONE(0),
-        /** The session has ended, or never was. Nothing ran now. */
+        /** The session has ended or never existed. This attempt did not run. */
         EXPIRED(1),
-        /** The session holds as many answers as it may. Nothing ran now. */
+        /** No more responses can be retained. This attempt did not run. */
         FULL(2),
-        /** The client has said that it waits for this sequence no more. Nothing ran now. */
+        /**
+         * The response was released by the client or was too large to retain. This attempt did not
+         * run.
+         */
         FORGOTTEN(3),
-        /** The group has as many sessions as it may. None was opened. */
+        /** The group has reached its session limit. No session was opened. */
         TOO_MANY_SESSIONS(4),
-        /** The entry makes no sense to this version. Nothing ran. */
+        /** This version cannot decode the entry. Nothing ran. */
         MALFORMED(5);
 
         private final byte code;
@@ -41,7 +48,6 @@ public record SessionAnswer(Outcome outcome, Payload answer) {
         Outcome.MALFORMED
     };
 
-    /** The outcome's code, and the answer's bytes. */
     public Payload encode() {
         ByteBuffer bytes = ByteBuffer.allocate(1 + answer.size()).put(outcome.code);
         answer.writeTo(bytes);
@@ -49,13 +55,15 @@ public record SessionAnswer(Outcome outcome, Payload answer) {
     }
 
     /**
-     * @throws IllegalArgumentException for bytes that {@link #encode} of this version never makes
+     * Decodes the output of {@link #encode}.
+     *
+     * @throws IllegalArgumentException if the outcome code is missing or unknown
      */
     public static SessionAnswer decode(Payload payload) {
         int code = payload.size() == 0 ? -1 : payload.byteAt(0);
         if (code < 0 || code >= BY_CODE.length) {
             throw new IllegalArgumentException(
-                    "no answer of a session that this version knows: " + payload);
+                    "session response is unknown to this version: " + payload);
         }
         return new SessionAnswer(BY_CODE[code], payload.from(1));
     }

@@ -7,48 +7,47 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an entry of kind {@link EntryKind#SESSION} says. Bounds are in the entry rather than taken
- * from a replica's options, which may differ from one replica to the next while they are changed.
+ * The payload of an {@link EntryKind#SESSION} entry. Limits are carried in the entry because
+ * options can differ between replicas while they are being changed.
  *
  * <pre>
- *   1 open        nonce (8), most sessions (4), most answers (4), timeout in milliseconds (8)
+ *   1 open        nonce (8), max sessions (4), max responses (4), timeout in milliseconds (8)
  *   2 keep alive  index (8), nonce (8), lowest unanswered sequence (8)
  *   3 close       index (8), nonce (8)
  *   4 expire      idle milliseconds (8)
  * </pre>
  */
 public sealed interface SessionChange {
-    /** Of the payload of {@link Open}. */
+    /** The encoded size of {@link Open}. */
     int OPEN_BYTES = 1 + 8 + 4 + 4 + 8;
 
     /**
-     * Opens a session; answered with its index.
+     * Opens a session. The response is the session's index.
      *
-     * @param nonce drawn by the client; asking again with it doesn't open a second session, as long
-     *     as the first is unused
-     * @param maxSessions how many the group may have with this one
-     * @param maxAnswers how many answers may be kept in it
-     * @param idleMillis how long a session may be unused, for {@link SessionTime}; what ends one is
-     *     {@link Expire} alone
+     * @param nonce chosen by the client; a retry with the same nonce returns the same session while
+     *     that is unused
+     * @param maxSessions the group's session limit, including this session
+     * @param maxAnswers the number of responses that the session may retain
+     * @param idleMillis the session timeout, for {@link SessionTime}; only {@link Expire} expires
+     *     sessions
      */
     record Open(long nonce, int maxSessions, int maxAnswers, long idleMillis)
             implements SessionChange {}
 
     /**
-     * Counts as a use.
+     * Marks a session as used.
      *
-     * @param lowestUnanswered the lowest sequence for whose answer the client still waits, or will:
-     *     a client that proposes nothing more needs no older ones either
+     * @param lowestUnanswered the lowest pending or future sequence number, which lets an idle
+     *     client release its responses
      */
     record KeepAlive(SessionId session, long lowestUnanswered) implements SessionChange {}
 
     /** Ends the session. */
     record Close(SessionId session) implements SessionChange {}
 
-    /** Ends the sessions that were last used so long before this entry, by the sessions' time. */
+    /** Ends the sessions that have been idle for at least {@code idleMillis} of session time. */
     record Expire(long idleMillis) implements SessionChange {}
 
-    /** The payload of such an entry. */
     default Payload encode() {
         if (this instanceof Open open) {
             return Payload.wrap(
@@ -61,23 +60,27 @@ public sealed interface SessionChange {
                             .array());
         } else if (this instanceof KeepAlive keepAlive) {
             return Payload.wrap(
-                    named(2, keepAlive.session(), 8).putLong(keepAlive.lowestUnanswered()).array());
+                    withSessionId(2, keepAlive.session(), 8)
+                            .putLong(keepAlive.lowestUnanswered())
+                            .array());
         } else if (this instanceof Close close) {
-            return Payload.wrap(named(3, close.session(), 0).array());
+            return Payload.wrap(withSessionId(3, close.session(), 0).array());
         } else {
             long idleMillis = ((Expire) this).idleMillis();
             return Payload.wrap(ByteBuffer.allocate(9).put((byte) 4).putLong(idleMillis).array());
         }
     }
 
-    private static ByteBuffer named(int code, SessionId session, int moreBytes) {
+    private static ByteBuffer withSessionId(int code, SessionId session, int moreBytes) {
         return ByteBuffer.allocate(17 + moreBytes)
                 .put((byte) code)
                 .putLong(session.index())
                 .putLong(session.nonce());
     }
 
-    /** Null for bytes that {@link #encode} never makes. */
+    /**
+     * Decodes the output of {@link #encode}, or returns {@code null} if the payload is malformed.
+     */
     static @Nullable SessionChange decode(Payload payload) {
         ByteBuffer bytes = payload.asByteBuffer();
         int code = bytes.hasRemaining() ? bytes.get() : 0;
@@ -87,9 +90,9 @@ public sealed interface SessionChange {
         }
         if (code == 1 && bytes.remaining() == OPEN_BYTES - 1) {
             Open open = new Open(bytes.getLong(), bytes.getInt(), bytes.getInt(), bytes.getLong());
-            boolean sane =
+            boolean valid =
                     open.maxSessions() >= 0 && open.maxAnswers() >= 1 && open.idleMillis() >= 0;
-            return sane ? open : null;
+            return valid ? open : null;
         }
         boolean isKeepAlive = code == 2 && bytes.remaining() == 24;
         boolean isClose = code == 3 && bytes.remaining() == 16;

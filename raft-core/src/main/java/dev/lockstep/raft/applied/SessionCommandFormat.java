@@ -29,7 +29,7 @@ public final class SessionCommandFormat {
         return Payload.wrap(bytes.array());
     }
 
-    /** Null for bytes that {@link #encode} never makes. The command shares the payload's array. */
+    /** Returns {@code null} if the payload is malformed. The command shares the payload's array. */
     static @Nullable SessionCommand decode(Payload payload) {
         if (payload.size() < HEADER_BYTES) {
             return null;

@@ -16,47 +16,45 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client sessions of a group (§6.3), which make a command take effect once however often it is
- * retried. The table is replicated state: every replica changes it by the same entries, and by
- * nothing else, so all agree on what ran before and on when a session expires.
+ * A group's client sessions, which deduplicate retried commands (§6.3). Only log entries change the
+ * table, so all replicas agree on which commands have run and when a session expires.
  *
- * <p>A sequence runs if it is neither below the watermark, which only rises, nor answered yet, nor
- * one too many for the session. An answer is kept until the client says, by the lowest sequence
- * that it still waits for, that it needs it no more; it is never evicted to make room, since a
- * retry would run again then. A session that has expired is gone: whatever comes in it doesn't run.
+ * <p>A command runs unless its sequence number is below the watermark or already has a response, or
+ * its session is full or has ended. A response is retained until the client raises the watermark
+ * past it. It is never evicted, because a retry would then run again.
  */
 final class SessionTable {
     private static final int HEADER_BYTES = SessionTime.BYTES + 4;
 
     /**
-     * With so much in it the table takes nothing new, since a snapshot takes all of it as one piece
-     * of less than 2 GiB. All replicas must have the same bound, or they would differ.
+     * The size at which the table stops growing, because it is serialized into one array of less
+     * than 2 GiB. The limit must be the same on all replicas, or they would diverge.
      */
-    private static final long MOST_BYTES = 1 << 30;
+    private static final long MAX_BYTES = 1 << 30;
 
-    private final long mostBytes;
+    private final long maxBytes;
 
-    /** The bytes that {@link #writeTo} takes. */
+    /** The serialized size. */
     private long sizeBytes = HEADER_BYTES;
 
-    /** By index, the least recently used first. */
+    /** Sessions by index, least recently used first. */
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>();
 
-    /** The latest session of each nonce, so that asking twice opens one. */
+    /** The latest session for each nonce, to deduplicate open requests. */
     private final TreeMap<Long, Session> byNonce = new TreeMap<>();
 
     private final SessionTime time = new SessionTime();
     private final CRC32C checksum = new CRC32C();
 
     SessionTable() {
-        this(MOST_BYTES);
+        this(MAX_BYTES);
     }
 
-    SessionTable(long mostBytes) {
-        this.mostBytes = mostBytes;
+    SessionTable(long maxBytes) {
+        this.maxBytes = maxBytes;
     }
 
-    /** Comes first for every entry of the log, of whatever kind. */
+    /** Advances session time. Called first for every entry, of any kind. */
     void pass(long entryMillis) {
         time.pass(entryMillis);
     }
@@ -65,10 +63,7 @@ final class SessionTable {
         return sessions.size();
     }
 
-    /**
-     * Whether an entry is wanted at that time: to end a session that was unused for so long, or
-     * because the sessions' time has run as far as it does without one.
-     */
+    /** Returns whether an entry is needed to expire a session or to keep session time advancing. */
     boolean needsEntry(long entryMillis, long idleMillis) {
         Iterator<Session> oldestFirst = sessions.values().iterator();
         return oldestFirst.hasNext()
@@ -77,45 +72,42 @@ final class SessionTable {
     }
 
     /**
-     * Runs a command of a session, unless it ran before or may not run any more.
+     * Runs a session command unless it is a duplicate or is no longer allowed to run.
      *
-     * @param machine runs a command; when it throws, the table is as before
-     * @return the encoded answer
+     * @param machine runs the command; if it throws, no response is recorded
+     * @return the encoded response
      */
     Payload apply(Entry entry, UnaryOperator<Payload> machine) {
         SessionCommand command = SessionCommandFormat.decode(entry.payload());
         if (command == null) {
-            return bare(Outcome.MALFORMED);
+            return emptyResponse(Outcome.MALFORMED);
         }
         Session session = find(command.session());
         if (session == null) {
-            return bare(Outcome.EXPIRED);
+            return emptyResponse(Outcome.EXPIRED);
         }
         use(session, command.lowestUnanswered());
         if (command.sequence() < session.watermark) {
-            return bare(Outcome.FORGOTTEN);
+            return emptyResponse(Outcome.FORGOTTEN);
         }
-        Payload earlier = session.answerTo(command.sequence());
+        Payload earlier = session.responseTo(command.sequence());
         if (earlier != null) {
             return earlier;
         }
-        if (session.isFull() || sizeBytes >= mostBytes) {
-            return bare(Outcome.FULL);
+        if (session.isFull() || sizeBytes >= maxBytes) {
+            return emptyResponse(Outcome.FULL);
         }
-        Payload answer = new SessionAnswer(Outcome.DONE, machine.apply(command.command())).encode();
-        // An answer that can't be kept is one that is forgotten as soon as it is given.
-        boolean isKept = answer.size() <= mostBytes / 2;
-        Payload kept = isKept ? answer : bare(Outcome.FORGOTTEN);
-        session.answers.put(command.sequence(), kept);
+        Payload response =
+                new SessionAnswer(Outcome.DONE, machine.apply(command.command())).encode();
+        // An oversized response is returned once, and retries get FORGOTTEN.
+        boolean isKept = response.size() <= maxBytes / 2;
+        Payload kept = isKept ? response : emptyResponse(Outcome.FORGOTTEN);
+        session.responses.put(command.sequence(), kept);
         sizeBytes += Session.sizeBytes(kept);
-        return answer;
+        return response;
     }
 
-    /**
-     * Opens or ends sessions.
-     *
-     * @return the encoded answer
-     */
+    /** Applies a {@link SessionChange} and returns the encoded response. */
     Payload change(Entry entry) {
         SessionChange change = SessionChange.decode(entry.payload());
         if (change instanceof SessionChange.Open open) {
@@ -123,30 +115,30 @@ final class SessionTable {
         } else if (change instanceof SessionChange.KeepAlive keepAlive) {
             Session session = find(keepAlive.session());
             if (session == null) {
-                return bare(Outcome.EXPIRED);
+                return emptyResponse(Outcome.EXPIRED);
             }
             use(session, keepAlive.lowestUnanswered());
-            return bare(Outcome.DONE);
+            return emptyResponse(Outcome.DONE);
         } else if (change instanceof SessionChange.Close close) {
             Session session = find(close.session());
             if (session != null) {
                 remove(session);
             }
-            return bare(Outcome.DONE);
+            return emptyResponse(Outcome.DONE);
         } else if (change instanceof SessionChange.Expire expire) {
             time.timeout(expire.idleMillis());
             expire(time.nowMillis(), expire.idleMillis());
-            return bare(Outcome.DONE);
+            return emptyResponse(Outcome.DONE);
         }
-        return bare(Outcome.MALFORMED);
+        return emptyResponse(Outcome.MALFORMED);
     }
 
     private Payload open(Entry entry, SessionChange.Open open) {
         time.timeout(open.idleMillis());
         Session session = byNonce.get(open.nonce());
         if (session == null || !session.isUnused()) {
-            if (sessions.size() >= open.maxSessions() || sizeBytes >= mostBytes) {
-                return bare(Outcome.TOO_MANY_SESSIONS);
+            if (sessions.size() >= open.maxSessions() || sizeBytes >= maxBytes) {
+                return emptyResponse(Outcome.TOO_MANY_SESSIONS);
             }
             SessionId id = new SessionId(entry.index(), open.nonce());
             session = new Session(id, open.maxAnswers(), time.nowMillis(), 1);
@@ -156,7 +148,9 @@ final class SessionTable {
         return new SessionAnswer(Outcome.DONE, Payload.of(session.id.index())).encode();
     }
 
-    /** The time never goes back, so whoever was used before another by index was by time. */
+    /**
+     * Session time is monotonic, so the scan can stop at the first session that has not expired.
+     */
     private void expire(long nowMillis, long idleMillis) {
         while (!sessions.isEmpty()) {
             Session oldest = sessions.values().iterator().next();
@@ -194,11 +188,11 @@ final class SessionTable {
         byNonce.remove(session.id.nonce(), session);
     }
 
-    private static Payload bare(Outcome outcome) {
+    private static Payload emptyResponse(Outcome outcome) {
         return new SessionAnswer(outcome, Payload.EMPTY).encode();
     }
 
-    // ---- in a snapshot ----
+    // ---- hashing and serialization ----
 
     long hash() {
         long hash = time.hash(sessions.size());
@@ -208,27 +202,27 @@ final class SessionTable {
         return hash;
     }
 
-    /** The bytes that {@link #writeTo} takes. */
+    /** Returns the number of bytes that {@link #writeTo} writes. */
     long sizeBytes() {
         return sizeBytes;
     }
 
-    /** The same bytes for the same table: sessions by use, their answers by sequence. */
+    /** Serializes deterministically: sessions in order of use, responses by sequence number. */
     void writeTo(ByteBuffer bytes) {
         time.writeTo(bytes);
         bytes.putInt(sessions.size());
         for (Session session : sessions.values()) {
             bytes.putLong(session.id.index()).putLong(session.id.nonce());
             bytes.putInt(session.maxAnswers).putLong(session.usedMillis);
-            bytes.putLong(session.watermark).putInt(session.answers.size());
-            for (Map.Entry<Long, Payload> answer : session.answers.entrySet()) {
-                bytes.putLong(answer.getKey()).putInt(answer.getValue().size());
-                answer.getValue().writeTo(bytes);
+            bytes.putLong(session.watermark).putInt(session.responses.size());
+            for (Map.Entry<Long, Payload> response : session.responses.entrySet()) {
+                bytes.putLong(response.getKey()).putInt(response.getValue().size());
+                response.getValue().writeTo(bytes);
             }
         }
     }
 
-    /** Takes the place of what is here. */
+    /** Replaces the table's contents with the output of {@link #writeTo}. */
     void readFrom(ByteBuffer bytes) {
         sessions.clear();
         byNonce.clear();
@@ -237,15 +231,15 @@ final class SessionTable {
         for (int left = bytes.getInt(); left > 0; left--) {
             SessionId id = new SessionId(bytes.getLong(), bytes.getLong());
             Session session = new Session(id, bytes.getInt(), bytes.getLong(), bytes.getLong());
-            for (int answers = bytes.getInt(); answers > 0; answers--) {
+            for (int responses = bytes.getInt(); responses > 0; responses--) {
                 long sequence = bytes.getLong();
                 int size = bytes.getInt();
                 if (size > bytes.remaining()) {
                     throw new BufferUnderflowException();
                 }
-                byte[] answer = new byte[size];
-                bytes.get(answer);
-                session.answers.put(sequence, Payload.wrap(answer));
+                byte[] response = new byte[size];
+                bytes.get(response);
+                session.responses.put(sequence, Payload.wrap(response));
             }
             add(session);
         }

@@ -3,10 +3,9 @@ package dev.lockstep.raft.applied;
 import java.nio.ByteBuffer;
 
 /**
- * The time by which sessions expire (§6.3). It runs with the timestamps of the log, which are the
- * clocks of its leaders; but from one entry to the next by a quarter of the sessions' timeout at
- * the most, so that a leader whose clock is far ahead ends no session whose client is there. In a
- * group that is idle the leader has an entry made often enough for it to run.
+ * The clock by which sessions expire (§6.3). It follows log timestamps, but advances by at most a
+ * quarter of the session timeout per entry, so a leader whose clock is far ahead cannot expire
+ * active sessions. In an idle group, the leader appends entries often enough to keep it advancing.
  */
 final class SessionTime {
     static final int BYTES = 8 + 8 + 8;
@@ -14,47 +13,50 @@ final class SessionTime {
 
     private long nowMillis;
 
-    /** The newest timestamp in the log. */
-    private long stampMillis;
+    /** The timestamp of the last applied entry. */
+    private long lastEntryMillis;
 
-    private long mostMillis;
+    private long maxStepMillis;
 
-    /** An entry said what the timeout is now. */
+    /** Sets the session timeout from a log entry. */
     void timeout(long millis) {
-        mostMillis = Math.max(1, millis / STEPS_IN_TIMEOUT);
+        maxStepMillis = Math.max(1, millis / STEPS_IN_TIMEOUT);
     }
 
-    /** Timestamps in the log never go back. */
+    /** Advances to the next entry. Log timestamps never decrease. */
     void pass(long entryMillis) {
-        nowMillis += Math.min(entryMillis - stampMillis, mostMillis);
-        stampMillis = entryMillis;
+        nowMillis += Math.min(entryMillis - lastEntryMillis, maxStepMillis);
+        lastEntryMillis = entryMillis;
     }
 
     long nowMillis() {
         return nowMillis;
     }
 
-    /** Whether it would lag behind an entry made at that time, if that were made any later. */
+    /**
+     * Returns whether an entry after {@code entryMillis} would exceed the maximum step and lose
+     * time.
+     */
     boolean needsEntry(long entryMillis) {
-        return entryMillis - stampMillis >= mostMillis;
+        return entryMillis - lastEntryMillis >= maxStepMillis;
     }
 
-    /** What it would be after an entry that is made at that time. */
+    /** Returns the session time that an entry with the given timestamp would produce. */
     long after(long entryMillis) {
-        return nowMillis + Math.max(0, Math.min(entryMillis - stampMillis, mostMillis));
+        return nowMillis + Math.max(0, Math.min(entryMillis - lastEntryMillis, maxStepMillis));
     }
 
     long hash(long from) {
-        return Mix.of(Mix.of(from, nowMillis), mostMillis);
+        return Mix.of(Mix.of(from, nowMillis), maxStepMillis);
     }
 
     void writeTo(ByteBuffer bytes) {
-        bytes.putLong(nowMillis).putLong(stampMillis).putLong(mostMillis);
+        bytes.putLong(nowMillis).putLong(lastEntryMillis).putLong(maxStepMillis);
     }
 
     void readFrom(ByteBuffer bytes) {
         nowMillis = bytes.getLong();
-        stampMillis = bytes.getLong();
-        mostMillis = bytes.getLong();
+        lastEntryMillis = bytes.getLong();
+        maxStepMillis = bytes.getLong();
     }
 }

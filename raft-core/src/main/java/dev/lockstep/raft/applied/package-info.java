@@ -1,6 +1,6 @@
 /**
- * What every replica makes of committed entries beside the user's state machine: client sessions
- * and hashes that replicas compare. Nothing here depends on anything but the entries.
+ * Replicated state other than the application's: client sessions, and the hashes that replicas
+ * compare. It depends only on committed entries and is updated on the apply thread.
  */
 @NullMarked
 package dev.lockstep.raft.applied;

@@ -1,13 +1,13 @@
 package dev.lockstep.raft.message;
 
 /**
- * The sender durably holds the leader's log up to {@code match}: what the answered message proved,
- * never more.
+ * Acknowledges that the sender has persisted the leader's log up to {@code match}.
  *
  * @param term the leader's term
- * @param match the last index that the answered message covered
- * @param stalledMillis for how long the sender's state machine has been stuck; 0 when it isn't.
- *     That its disk isn't, the message itself shows
+ * @param match the last index covered by the acknowledged message, even if the sender's log is
+ *     longer
+ * @param stalledMillis how long the sender's state machine has been stalled, or 0. The
+ *     acknowledgement itself shows that its disk works
  */
 public record AppendAccepted(long term, long match, long stalledMillis) implements Message {
     public AppendAccepted {
@@ -16,7 +16,7 @@ public record AppendAccepted(long term, long match, long stalledMillis) implemen
         Terms.checkIndex("stalledMillis", stalledMillis);
     }
 
-    /** From a server in good health. */
+    /** Creates an acknowledgement from a replica that is not stalled. */
     public AppendAccepted(long term, long match) {
         this(term, match, 0);
     }

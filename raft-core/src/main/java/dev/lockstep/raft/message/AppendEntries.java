@@ -5,12 +5,13 @@ import dev.lockstep.raft.model.LogPosition;
 import java.util.List;
 
 /**
- * The leader's claim that {@code entries} follow {@code previous} in its log (§3.5).
+ * Replicates the entries that follow {@code previous} in the leader's log (§3.5).
  *
  * @param term the leader's term, at least 1
- * @param previous the position just before the first entry
- * @param entries consecutive entries, never changed after this; empty in a probe
- * @param commit the leader's commit index, which may lie beyond these entries
+ * @param previous the position before the first entry
+ * @param entries consecutive entries; empty in a probe. The list is not copied and must not be
+ *     modified
+ * @param commit the leader's commit index, which may be greater than the last index in this message
  */
 public record AppendEntries(long term, LogPosition previous, List<Entry> entries, long commit)
         implements Message {
@@ -21,14 +22,17 @@ public record AppendEntries(long term, LogPosition previous, List<Entry> entries
         long lastTerm = previous.term();
         if (lastTerm > term) {
             throw new IllegalArgumentException(
-                    "previous " + previous + " can't be in the log of a leader of term " + term);
+                    "previous position "
+                            + previous
+                            + " has a later term than the leader's term "
+                            + term);
         }
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             if (entry.index() != ++index || entry.term() < lastTerm || entry.term() > term) {
                 throw new IllegalArgumentException(
                         entry
-                                + " can't follow "
+                                + " cannot follow "
                                 + lastTerm
                                 + ":"
                                 + (index - 1)
@@ -39,10 +43,7 @@ public record AppendEntries(long term, LogPosition previous, List<Entry> entries
         }
     }
 
-    /**
-     * The index of the last entry that this message proves: of the previous one when it brings
-     * none.
-     */
+    /** Returns the index of the last entry, or of {@code previous} if there are no entries. */
     public long lastIndex() {
         return previous.index() + entries.size();
     }

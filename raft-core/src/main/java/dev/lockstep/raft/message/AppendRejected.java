@@ -3,13 +3,13 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.LogPosition;
 
 /**
- * The sender's log doesn't hold the previous entry of an append, or the append came from a leader
- * of an older term.
+ * Rejects an {@link AppendEntries} whose term is stale or whose previous entry is not in the
+ * sender's log.
  *
  * @param term the sender's term
- * @param previous the index of the previous entry that was refused
- * @param hint the sender's last position at or before {@code previous} whose term is at most the
- *     refused one's: the logs may agree there, and don't agree beyond
+ * @param previous the previous index of the rejected message
+ * @param hint the sender's last position at or before {@code previous} whose term is at most that
+ *     of the rejected position. The logs may match there, but not after it
  */
 public record AppendRejected(long term, long previous, LogPosition hint) implements Message {
     public AppendRejected {

@@ -1,13 +1,13 @@
 package dev.lockstep.raft.message;
 
 /**
- * Asks the leader how many other members durably hold its log up to an index. Answered by a {@link
- * ProposalReply}, whose result is the number in eight bytes, or which says that the receiver
- * doesn't lead; so it also finds out who does. Outside of terms: it changes nothing, and who waits
- * for more copies asks again.
+ * Asks the leader how many other members have persisted its log up to an index. The {@link
+ * ProposalReply} holds the count as a long, or says that the receiver is not the leader, so this
+ * request can also locate the leader. It has no term, because it changes nothing and can be
+ * repeated.
  *
- * @param id the sender's own number for it, returned in the reply
- * @param index of an entry that the sender knows to be committed
+ * @param id the request ID, echoed in the reply
+ * @param index an index that the sender knows to be committed
  */
 public record CountCopies(long id, long index) implements Message {
     public CountCopies {

@@ -2,7 +2,11 @@ package dev.lockstep.raft.message;
 
 import dev.lockstep.raft.model.Entry;
 
-/** Answers {@link FetchEntry}; committed or not, it is the entry of that index and term. */
+/**
+ * Replies to a {@link FetchEntry}.
+ *
+ * @param entry the entry with the requested term and index, committed or not
+ */
 public record EntryCopy(Entry entry) implements Message {
     @Override
     public long term() {

@@ -3,8 +3,10 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.LogPosition;
 
 /**
- * Asks for a copy of an entry that the sender's log holds and its disk has damaged. It is outside
- * of terms: whoever holds an entry of that index and term holds the same one (§3.5).
+ * Requests a copy of an entry that is corrupt on the sender's disk. The request has no term,
+ * because entries with the same term and index are identical on all replicas (§3.5).
+ *
+ * @param position the position of the corrupt entry
  */
 public record FetchEntry(LogPosition position) implements Message {
     @Override

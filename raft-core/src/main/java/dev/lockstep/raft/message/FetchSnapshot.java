@@ -4,19 +4,22 @@ import dev.lockstep.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for a part of a snapshot. Outside of terms: a snapshot holds only what is committed, so it
- * is the same truth whoever leads.
+ * Requests a snapshot chunk. The request has no term, because a snapshot holds only committed state
+ * and is valid under any leader.
  *
- * @param atLeast the least index that is of use
- * @param id the snapshot of which the sender has a part; null when it has none, and then any will
- *     do
- * @param offset how many bytes of it the sender has
+ * @param atLeast the lowest acceptable snapshot index
+ * @param id the snapshot being downloaded, or {@code null} to start on any acceptable one
+ * @param offset the number of bytes already received
  */
 public record FetchSnapshot(long atLeast, @Nullable SnapshotId id, long offset) implements Message {
     public FetchSnapshot {
         Terms.checkIndex("atLeast", atLeast);
         if (offset < 0 || (id == null ? offset > 0 : offset >= id.bytes())) {
-            throw new IllegalArgumentException("no byte " + offset + " of " + id);
+            throw new IllegalArgumentException(
+                    "offset "
+                            + offset
+                            + " is invalid for "
+                            + (id == null ? "a new download" : "snapshot " + id));
         }
     }
 

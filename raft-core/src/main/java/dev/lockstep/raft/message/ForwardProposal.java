@@ -4,16 +4,16 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * An entry that a client proposed on the sender, for the leader to append.
+ * Forwards a client's proposal to the leader.
  *
  * @param term the sender's term
- * @param id the sender's own number for the proposal, returned in the reply; drawn once per attempt
- * @param kind one of those that clients propose
- * @param payload the entry's
+ * @param id the request ID, new for each attempt and echoed in the reply
+ * @param kind a kind that {@linkplain EntryKind#isForClients clients can propose}
+ * @param payload the entry's payload
  */
 public record ForwardProposal(long term, long id, EntryKind kind, Payload payload)
         implements Message {
-    /** A command for the state machine. */
+    /** Creates a message that forwards an {@link EntryKind#COMMAND}. */
     public ForwardProposal(long term, long id, Payload payload) {
         this(term, id, EntryKind.COMMAND, payload);
     }
@@ -22,7 +22,7 @@ public record ForwardProposal(long term, long id, EntryKind kind, Payload payloa
         Terms.check(term);
         if (!kind.isForClients()) {
             throw new IllegalArgumentException(
-                    "only a leader makes entries of kind " + kind + "; they aren't forwarded");
+                    "entries of kind " + kind + " cannot be forwarded; only a leader creates them");
         }
     }
 }

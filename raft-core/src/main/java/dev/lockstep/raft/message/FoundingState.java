@@ -6,12 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the sender knows of the group's beginning. Initial voters repeat it to each other until each
- * knows that all hold the same list; later it tells a stranger what it isn't a member of.
+ * Reports the sender's bootstrap state. Initial voters exchange this message until each knows that
+ * all hold the same record. Later it informs non-members that the group exists.
  *
- * @param initialNodes the nodes that the sender was configured to found the group with, sorted
- * @param founding what the sender durably holds; null while it holds none
- * @param answer whether this answers a message of the receiver's, so needs no answer
+ * @param initialNodes the initial voters configured on the sender, sorted
+ * @param founding the sender's durable bootstrap record, or {@code null} if it has none
+ * @param answer whether this message is a reply, which needs no reply itself
  */
 public record FoundingState(List<NodeId> initialNodes, @Nullable Founding founding, boolean answer)
         implements Message {

@@ -1,13 +1,13 @@
 package dev.lockstep.raft.message;
 
 /**
- * Says that the leader lives, and asks whether the receiver still follows it.
+ * Asserts leadership and asks the receiver to confirm it.
  *
  * @param term the leader's term
- * @param commit the leader's commit index, but no more than it knows the receiver to hold
- * @param round the leader's own count of such questions, returned in the reply (§6.4)
- * @param cutOff whether a quorum hasn't answered the leader for half an election timeout: then to
- *     hear it is no reason to refuse a vote
+ * @param commit the leader's commit index, capped at the receiver's match index
+ * @param round the leader's heartbeat round, echoed in the reply (§6.4)
+ * @param cutOff whether the leader has not heard from a quorum for half an election timeout. If so,
+ *     this heartbeat is no reason to reject vote requests
  */
 public record Heartbeat(long term, long commit, long round, boolean cutOff) implements Message {
     public Heartbeat {
@@ -15,7 +15,7 @@ public record Heartbeat(long term, long commit, long round, boolean cutOff) impl
         Terms.checkIndex("commit", commit);
     }
 
-    /** From a leader that a quorum answers. */
+    /** Creates a heartbeat from a leader that is in contact with a quorum. */
     public Heartbeat(long term, long commit, long round) {
         this(term, commit, round, false);
     }

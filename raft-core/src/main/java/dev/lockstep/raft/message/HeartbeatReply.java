@@ -1,16 +1,14 @@
 package dev.lockstep.raft.message;
 
 /**
- * Answers a {@link Heartbeat}; says nothing of the sender's log.
+ * Replies to a {@link Heartbeat}. It acknowledges no entries.
  *
- * @param term the sender's term: that of the leader, or a later one
- * @param round of the heartbeat that it answers; 0, which confirms nothing, when that was of an
- *     older term
- * @param promiseNanos for how long the sender gives no vote from the receipt of that heartbeat on,
- *     its own included, except in a campaign that the leader asks for; 0 when it promises nothing
- * @param stalledMillis for how long the sender's disk or state machine has been stuck; 0 when it
- *     isn't
- * @param priority how much rather than others the sender is to lead, from 0 to 100
+ * @param term the sender's term, which is the leader's or a later one
+ * @param round the heartbeat's round; 0, which confirms nothing, if the heartbeat had a stale term
+ * @param promiseNanos how long after receiving the heartbeat the sender will not vote, even for
+ *     itself, except in a leadership transfer; 0 for no lease promise
+ * @param stalledMillis how long the sender's disk or state machine has been stalled, or 0
+ * @param priority the sender's election priority, from 0 to 100
  */
 public record HeartbeatReply(
         long term, long round, long promiseNanos, long stalledMillis, int priority)
@@ -24,12 +22,12 @@ public record HeartbeatReply(
         }
     }
 
-    /** One that promises nothing. */
+    /** Creates a reply without a lease promise. */
     public HeartbeatReply(long term, long round) {
         this(term, round, 0);
     }
 
-    /** One from a server in good health, that is to lead as soon as any. */
+    /** Creates a reply from a replica that is not stalled and has the highest priority. */
     public HeartbeatReply(long term, long round, long promiseNanos) {
         this(term, round, promiseNanos, 0, 100);
     }

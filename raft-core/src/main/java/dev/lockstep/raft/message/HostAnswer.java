@@ -3,12 +3,11 @@ package dev.lockstep.raft.message;
 import java.util.List;
 
 /**
- * Answers a {@link HostQuestion}: the sender lives.
+ * Replies to a {@link HostQuestion}, showing that the sending host is alive.
  *
- * @param boot counts the starts of the sender's directory
- * @param bootNonce drawn at this start; another one than before tells that all its replicas have
- *     begun anew
- * @param wrong the claims that don't hold: no replica of the sender leads that group in that term
+ * @param boot the sender's boot number
+ * @param bootNonce the sender's boot nonce; a change means that all of its replicas have restarted
+ * @param wrong the claims for which the sender does not lead that group in that term
  */
 public record HostAnswer(long boot, long bootNonce, List<LeaderClaim> wrong) implements Message {
     public HostAnswer {

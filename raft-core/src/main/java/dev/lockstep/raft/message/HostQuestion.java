@@ -3,11 +3,10 @@ package dev.lockstep.raft.message;
 import java.util.List;
 
 /**
- * From host to host: replicas of the sender sleep, and trust that those of the receiver lead them.
- * One question in an interval stands for the heartbeats of them all; answered by {@link
- * HostAnswer}.
+ * Probes a host that leads groups whose replicas on the sender are quiescent. One probe per
+ * interval replaces the heartbeats of all those groups. The reply is a {@link HostAnswer}.
  *
- * @param claims some of those replicas' groups, other ones each time
+ * @param claims a rotating sample of those groups, for the receiver to verify
  */
 public record HostQuestion(List<LeaderClaim> claims) implements Message {
     public HostQuestion {

@@ -3,12 +3,12 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.SnapshotMeta;
 
 /**
- * The leader no longer has the entries whose positions the receiver, a witness, needs next: its log
- * goes on behind this one. Stands for a snapshot, of which a witness needs no more. Repeated while
- * it is unanswered; answered by {@link AppendAccepted} once it is durable.
+ * Tells a witness to continue its log after the leader's snapshot, because the entries that it
+ * needs were compacted. A witness needs only the snapshot's metadata. The leader repeats this
+ * message until the witness has persisted it and replied with {@link AppendAccepted}.
  *
  * @param term the leader's term
- * @param meta of the leader's newest snapshot; all up to there is committed
+ * @param meta the metadata of the leader's latest snapshot, which covers only committed entries
  */
 public record InstallPosition(long term, SnapshotMeta meta) implements Message {
     public InstallPosition {

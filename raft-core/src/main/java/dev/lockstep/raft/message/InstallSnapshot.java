@@ -4,15 +4,16 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * The leader no longer has the entries that the receiver needs next; the receiver is to fetch a
- * snapshot (§5.3, but that the receiver pulls). Repeated while it is unanswered, so it also says
- * that the leader lives. Answered by {@link AppendAccepted} once a snapshot is installed.
+ * Tells a follower to fetch a snapshot, because the entries that it needs were compacted. Unlike in
+ * the dissertation (chapter 5), the follower pulls the data. The leader repeats this message, which
+ * doubles as a heartbeat, until the follower has installed a snapshot and replied with {@link
+ * AppendAccepted}.
  *
  * @param term the leader's term
- * @param position of the leader's newest snapshot; all up to there is committed
- * @param base the index before the first entry that the leader still has: a snapshot below it is of
- *     no use
- * @param source who is to be asked, the leader itself or a follower
+ * @param position the position of the leader's latest snapshot, which covers only committed entries
+ * @param base the index before the leader's first retained entry; an earlier snapshot is not
+ *     sufficient
+ * @param source the replica to fetch from, either the leader or a follower
  */
 public record InstallSnapshot(long term, LogPosition position, long base, ReplicaId source)
         implements Message {
@@ -20,7 +21,10 @@ public record InstallSnapshot(long term, LogPosition position, long base, Replic
         Terms.check(term);
         if (position.index() < base || base < 1) {
             throw new IllegalArgumentException(
-                    "a snapshot of " + position + " is of no use behind " + base);
+                    "log base ("
+                            + base
+                            + ") must be between 1 and the index of snapshot "
+                            + position);
         }
     }
 }

@@ -1,9 +1,10 @@
 package dev.lockstep.raft.message;
 
 /**
- * That the receiver leads a group in a term.
+ * States that the receiver of a {@link HostQuestion} is believed to lead a group.
  *
  * @param group the group's key
+ * @param term the term of that leadership
  */
 public record LeaderClaim(long group, long term) {
     public LeaderClaim {

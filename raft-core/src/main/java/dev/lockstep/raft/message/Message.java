@@ -1,9 +1,6 @@
 package dev.lockstep.raft.message;
 
-/**
- * Everything that one replica says to another of its group. The wire format is in {@code
- * lockstep.proto}.
- */
+/** A protocol message between replicas or hosts. {@code lockstep.proto} defines the wire format. */
 public sealed interface Message
         permits FoundingState,
                 RequestPreVote,
@@ -35,6 +32,6 @@ public sealed interface Message
                 HostAnswer,
                 StateReport,
                 StateVerdict {
-    /** The sender's term; 0 in the messages that are outside of every term. */
+    /** Returns the sender's term, or 0 for a message that is independent of terms. */
     long term();
 }

@@ -4,19 +4,19 @@ import dev.lockstep.raft.model.NodeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a {@link RequestPreVote}. It promises nothing.
+ * Replies to a {@link RequestPreVote}. It does not bind the sender's vote.
  *
- * @param term when granted, the term that was asked for; when refused, the refuser's own term
- * @param granted whether the sender would vote so
- * @param leader whom a refuser hears as leader of its own term; null when it hears nobody, or
- *     granted
- * @param leaderHasQuorum whether that one was lately answered by a quorum, as it said: then there
- *     is nothing to elect
+ * @param term the requested term if granted, otherwise the sender's term
+ * @param granted whether the sender would grant its vote
+ * @param leader on a rejection, the leader that the sender is in contact with, if any; otherwise
+ *     {@code null}
+ * @param leaderHasQuorum whether that leader reported recent contact with a quorum, in which case
+ *     no election is needed
  */
 public record PreVoteReply(
         long term, boolean granted, @Nullable NodeId leader, boolean leaderHasQuorum)
         implements Message {
-    /** One that names no leader. */
+    /** Creates a reply without a leader hint. */
     public PreVoteReply(long term, boolean granted) {
         this(term, granted, null, false);
     }

@@ -3,29 +3,31 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * How a {@link ForwardProposal} ended.
+ * Reports the result of a {@link ForwardProposal}, {@link RequestChange} or {@link CountCopies}.
  *
  * @param term the sender's term
- * @param id of the proposal
- * @param outcome how it ended
- * @param index when done, the command's place in the log; also when unknown, if it has taken effect
- *     and the answer is too large for a message; else 0
- * @param result the state machine's answer when done; when overloaded, after how many milliseconds
- *     to come back, as a long; else a text that says why, in UTF-8
+ * @param id the request ID
+ * @param outcome the outcome
+ * @param index the command's log index for {@code DONE}, and for {@code UNKNOWN} if the command
+ *     took effect but its response is too large to send; otherwise 0
+ * @param result the response for {@code DONE}; the retry delay in milliseconds, as a long, for
+ *     {@code OVERLOADED}; otherwise an explanation in UTF-8
  */
 public record ProposalReply(long term, long id, Outcome outcome, long index, Payload result)
         implements Message {
-    /** The codes stand on the wire and never change. */
+    /** The outcome of a request. Its wire codes never change. */
     public enum Outcome {
-        /** Committed and applied; the result is the state machine's. */
+        /** The command was committed and applied. */
         DONE,
-        /** Nothing was appended: the receiver doesn't lead. Ask the next leader. */
+        /**
+         * Nothing was appended, because the replica is not the leader. Retry with the next leader.
+         */
         NOT_LEADER,
-        /** Nothing was appended: the leader has too much uncommitted already. */
+        /** Nothing was appended, because the leader's backlog is too large. */
         OVERLOADED,
-        /** Nothing was appended: the leader's disk has no room. */
+        /** Nothing was appended, because the leader's disk is full. */
         DISK_FULL,
-        /** Nothing took effect and nothing will, for the reason in the result. */
+        /** The request had no effect and never will, for the reason given in the result. */
         NOT_DONE,
         /** The entry was appended and may or may not commit. */
         UNKNOWN

@@ -1,13 +1,12 @@
 package dev.lockstep.raft.message;
 
 /**
- * Answers a {@link RequestReadIndex}, after a quorum has confirmed the leader.
+ * Replies to a {@link RequestReadIndex}.
  *
  * @param term the leader's term
- * @param id of the request
- * @param granted false when the sender couldn't confirm that it leads; ask again
- * @param index a committed index; the read may run once the requester has applied it; 0 when
- *     refused
+ * @param id the request ID
+ * @param granted whether the sender confirmed its leadership; if not, the requester retries
+ * @param index the committed index that the requester must apply before reading; 0 if not granted
  */
 public record ReadIndexReply(long term, long id, boolean granted, long index) implements Message {
     public ReadIndexReply {

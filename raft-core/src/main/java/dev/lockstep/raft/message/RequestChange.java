@@ -3,11 +3,12 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.MembershipChange;
 
 /**
- * Asks for a change of the membership that somebody wants on the sender's host. Answered by a
- * {@link ProposalReply}; its result is the bytes of the membership, its index that of the
- * configuration. Outside of terms, since who asks may be no member yet, and know none.
+ * Forwards a membership change to the leader. The {@link ProposalReply} holds the encoded
+ * membership and its configuration index. The request has no term, because the sender may not be a
+ * member yet.
  *
- * @param id the sender's own number for it, returned in the reply
+ * @param id the request ID, echoed in the reply
+ * @param change the requested change
  */
 public record RequestChange(long id, MembershipChange change) implements Message {
     @Override

@@ -3,13 +3,12 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.LogPosition;
 
 /**
- * The leader of a quiet group asks whether the receiver agrees with it on everything, and no longer
- * needs to hear it until one of them is used; answered by {@link SleepReply}.
+ * Asks an up-to-date follower of an idle group to become quiescent, so that it expects no
+ * heartbeats until the group is used again. The reply is a {@link SleepReply}.
  *
  * @param term the leader's term
- * @param last the end of the leader's log, all of which is committed, and known to be durable at
- *     the receiver
- * @param attempt the leader's own count of such questions, returned in the reply
+ * @param last the leader's last entry, which is committed and known to be durable on the receiver
+ * @param attempt the leader's attempt number, echoed in the reply
  */
 public record RequestSleep(long term, LogPosition last, long attempt) implements Message {
     public RequestSleep {

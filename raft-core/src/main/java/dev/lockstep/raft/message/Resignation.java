@@ -1,10 +1,10 @@
 package dev.lockstep.raft.message;
 
 /**
- * The sender, which led in this term, leads no more: a quorum doesn't hear it, or its disk has
- * failed. Whoever follows it stops refusing votes for its sake.
+ * Announces that the leader has stepped down, for example because it lost its quorum or its disk
+ * failed. Its followers stop rejecting vote requests on its behalf.
  *
- * @param term the term in which the sender led
+ * @param term the term in which the sender was leader
  */
 public record Resignation(long term) implements Message {
     public Resignation {

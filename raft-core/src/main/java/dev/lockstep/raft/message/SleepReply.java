@@ -1,11 +1,11 @@
 package dev.lockstep.raft.message;
 
 /**
- * Answers a {@link RequestSleep}; or says, unasked, that the sender has slept and does no longer.
+ * Replies to a {@link RequestSleep}, or announces that the sender has woken.
  *
- * @param term the sender's term: that of the leader, or a later one
- * @param attempt of the question that it answers; 0 when it wasn't asked
- * @param asleep whether the sender sleeps, and so needs not be told that its leader lives
+ * @param term the sender's term, which is the leader's or a later one
+ * @param attempt the request's attempt number, or 0 if unsolicited
+ * @param asleep whether the sender is quiescent and needs no heartbeats
  */
 public record SleepReply(long term, long attempt, boolean asleep) implements Message {
     public SleepReply {

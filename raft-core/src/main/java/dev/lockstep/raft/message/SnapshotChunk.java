@@ -5,15 +5,15 @@ import dev.lockstep.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers {@link FetchSnapshot} with a part of a snapshot. Outside of terms, as that is.
+ * Replies to a {@link FetchSnapshot}. Like the request, it has no term.
  *
- * @param id which snapshot; null when the sender has none that was asked for
- * @param offset where in it the bytes begin
- * @param bytes at least one, but none without an id
+ * @param id the snapshot, or {@code null} if the sender has no matching one
+ * @param offset the chunk's offset in the snapshot
+ * @param bytes the data; empty exactly when {@code id} is {@code null}
  */
 public record SnapshotChunk(@Nullable SnapshotId id, long offset, Payload bytes)
         implements Message {
-    /** The sender has none that was asked for. */
+    /** The reply of a sender that has no matching snapshot. */
     public static final SnapshotChunk NONE = new SnapshotChunk(null, 0, Payload.EMPTY);
 
     public SnapshotChunk {
@@ -23,7 +23,12 @@ public record SnapshotChunk(@Nullable SnapshotId id, long offset, Payload bytes)
                         : offset >= 0 && bytes.size() > 0 && bytes.size() <= id.bytes() - offset;
         if (!fits) {
             throw new IllegalArgumentException(
-                    bytes.size() + " bytes at " + offset + " are no part of " + id);
+                    "a chunk of "
+                            + bytes.size()
+                            + " bytes at offset "
+                            + offset
+                            + " is invalid "
+                            + (id == null ? "without a snapshot ID" : "for snapshot " + id));
         }
     }
 

@@ -3,10 +3,10 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.StateHash;
 
 /**
- * Tells the leader what the sender has made of the log up to an entry that asks for it.
+ * Reports the sender's state hash to the leader after applying a {@code COMPARE_STATE} entry.
  *
  * @param term the sender's term
- * @param hash of what the sender has applied
+ * @param hash the hash at that entry
  */
 public record StateReport(long term, StateHash hash) implements Message {
     public StateReport {

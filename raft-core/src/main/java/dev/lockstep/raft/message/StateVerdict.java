@@ -3,18 +3,18 @@ package dev.lockstep.raft.message;
 import dev.lockstep.raft.model.StateHash;
 
 /**
- * Tells a replica that a majority of the full voters agrees, and differs from what it reported. The
- * receiver compares with its own hash before it believes it.
+ * Tells a replica that its state hash differs from that of a majority of the full voters. The
+ * receiver checks the claim against its own hash before acting on it.
  *
  * @param term the leader's term
- * @param part the first part in which the receiver differs
- * @param agreed what the majority has
+ * @param part the first component that differs
+ * @param agreed the majority's hash
  */
 public record StateVerdict(long term, StateHash.Part part, StateHash agreed) implements Message {
     public StateVerdict {
         Terms.check(term);
         if (!part.isIn(agreed)) {
-            throw new IllegalArgumentException(part + " isn't in " + agreed);
+            throw new IllegalArgumentException(part + " is missing from state hash " + agreed);
         }
     }
 }

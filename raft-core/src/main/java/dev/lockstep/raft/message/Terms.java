@@ -1,6 +1,6 @@
 package dev.lockstep.raft.message;
 
-/** The check that the messages share. */
+/** Validates the terms and indexes in messages. */
 final class Terms {
     private Terms() {}
 
@@ -10,9 +10,9 @@ final class Terms {
         }
     }
 
-    static void checkIndex(String what, long index) {
+    static void checkIndex(String name, long index) {
         if (index < 0) {
-            throw new IllegalArgumentException(what + " must not be negative: " + index);
+            throw new IllegalArgumentException(name + " must not be negative: " + index);
         }
     }
 }

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.message;
 
 /**
- * The leader asks the receiver, which holds its whole log, to campaign at once (§3.10).
+ * Tells an up-to-date follower to start an election immediately, to transfer leadership (§3.10).
  *
  * @param term the leader's term
  */

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.message;
 
 /**
- * Answers a {@link RequestVote}. Sent once the voter's term and vote are durable.
+ * Replies to a {@link RequestVote}. Sent once the voter's term and vote are durable.
  *
  * @param term the voter's term
- * @param granted whether its vote in that term is the receiver's
+ * @param granted whether the sender voted for the receiver in that term
  */
 public record VoteReply(long term, boolean granted) implements Message {
     public VoteReply {

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.model;
 
 /**
- * The name that all hosts of one cluster share. A host refuses a connection, and a directory, of
- * another cluster.
+ * The name shared by all hosts of a cluster. A host rejects connections and data directories of
+ * other clusters.
  *
- * @param value 1 to 64 characters out of {@code A-Z a-z 0-9 . _ -}
+ * @param value 1 to 64 characters from {@code A-Z a-z 0-9 . _ -}
  */
 public record ClusterId(String value) {
     public ClusterId {

@@ -1,11 +1,12 @@
 package dev.lockstep.raft.model;
 
 /**
- * The configuration at the end of a replica's log, which is in force there (§4.1).
+ * The latest membership in a replica's log. It takes effect on that replica even before it is
+ * committed (§4.1).
  *
- * @param index of its entry in the log, 0 for that of the founding; what {@link
- *     MembershipChange#expected} is compared with
- * @param membership who belongs to the group
- * @param committed whether this replica knows it to be committed; until then it may be taken back
+ * @param index the index of its log entry, or 0 for the initial configuration; compared with {@link
+ *     MembershipChange#expected}
+ * @param membership the group's members
+ * @param committed whether the replica knows it to be committed; until then it may be rolled back
  */
 public record Configuration(long index, Membership membership, boolean committed) {}

@@ -3,20 +3,23 @@ package dev.lockstep.raft.model;
 import java.io.IOException;
 
 /**
- * The disk takes no more: it is full, a quota is, or it is read-only. It said so before anything
- * was synced, so what was to be written is known not to be there, and may be tried again once there
- * is room. A sync that fails never ends with this.
+ * Signals that a write was rejected because the disk is full, over quota or read-only. The
+ * rejection came before any sync, so the data is known not to be stored and the write can be
+ * retried when space is available. A failed fsync is never reported with this exception.
  */
 public final class DiskFullException extends IOException {
     private static final long serialVersionUID = 1;
 
     /**
-     * @param message which file, and what the system said
+     * Creates an exception.
+     *
+     * @param message the file and the operating system's error
      */
     public DiskFullException(String message) {
         super(message);
     }
 
+    /** Creates an exception with a cause. */
     public DiskFullException(String message, Throwable cause) {
         super(message, cause);
     }

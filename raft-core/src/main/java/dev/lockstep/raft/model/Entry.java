@@ -1,18 +1,18 @@
 package dev.lockstep.raft.model;
 
 /**
- * One entry of a group's log. Made once, by the leader or a decoder, and shared by log, disk and
- * wire.
+ * An immutable log entry. One instance is shared by the log cache, the storage and the transport.
  *
- * @param term the term of the leader that made it, at least 1
- * @param index its place in the log, at least 1
- * @param kind what it is for
- * @param timestampMillis the leader's clock when it was made, in milliseconds since 1970, never
- *     below that of the entry before; what expires by it expires at the same entry on every replica
- * @param payload the command's bytes; empty for a no-op
+ * @param term the term of the leader that created the entry, at least 1
+ * @param index the entry's index, at least 1
+ * @param kind the entry's type
+ * @param timestampMillis the leader's time at creation, in milliseconds since the Unix epoch, never
+ *     less than that of the previous entry. Expiry based on it occurs at the same entry on every
+ *     replica
+ * @param payload the entry's data; empty for a no-op
  */
 public record Entry(long term, long index, EntryKind kind, long timestampMillis, Payload payload) {
-    /** What an entry is counted as beyond its payload wherever bytes are bounded. */
+    /** The fixed overhead that each entry adds to its payload size in all byte limits. */
     public static final int OVERHEAD_BYTES = 64;
 
     public Entry {
@@ -22,18 +22,21 @@ public record Entry(long term, long index, EntryKind kind, long timestampMillis,
         }
     }
 
+    /** Returns this entry's term and index. */
     public LogPosition position() {
         return new LogPosition(term, index);
     }
 
-    /** What a witness keeps of it: configurations whole, of all else the position. */
+    /**
+     * Returns this entry as a witness stores it: without its payload, unless it is a configuration.
+     */
     public Entry forWitness() {
         return kind == EntryKind.CONFIGURATION || kind == EntryKind.POSITION
                 ? this
                 : new Entry(term, index, EntryKind.POSITION, timestampMillis, Payload.EMPTY);
     }
 
-    /** The bytes that this entry counts as in every queue, window and cache. */
+    /** Returns the size charged for this entry in queues, flow control windows and caches. */
     public int weightBytes() {
         return OVERHEAD_BYTES + payload.size();
     }

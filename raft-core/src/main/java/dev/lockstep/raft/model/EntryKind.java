@@ -1,24 +1,25 @@
 package dev.lockstep.raft.model;
 
-/** What an entry of the log is for. The codes stand on disk and wire and never change. */
+/** The type of a log entry. */
 public enum EntryKind {
     /** A command for the state machine. */
     COMMAND(1),
     /**
-     * The empty entry with which a leader opens its term (§6.4); the state machine doesn't see it.
+     * The empty entry that a leader appends at the start of its term (§6.4). It is not passed to
+     * the state machine.
      */
     NO_OP(2),
     /** A new membership (§4.1). */
     CONFIGURATION(3),
-    /** The opening or the end of client sessions (§6.3). */
+    /** Opens, keeps alive, closes or expires client sessions (§6.3). */
     SESSION(4),
-    /** A command for the state machine that takes effect once in its session (§6.3). */
+    /** A state machine command that is deduplicated within its session (§6.3). */
     SESSION_COMMAND(5),
-    /** Asks every replica for a hash of what it has made of the log up to here. */
+    /** Asks every replica for a hash of its state at this index. */
     COMPARE_STATE(6),
     /**
-     * Stands, in a witness's log and nowhere else, for an entry of any kind but a configuration:
-     * its term, index and time are kept, and nothing more of it.
+     * A placeholder in a witness's log for any entry other than a configuration. It retains only
+     * the term, index and timestamp.
      */
     POSITION(7);
 
@@ -32,20 +33,24 @@ public enum EntryKind {
         this.code = (byte) code;
     }
 
+    /** Returns the code used on disk and on the wire. Codes never change. */
     public byte code() {
         return code;
     }
 
     /**
-     * Whether clients propose such entries, and replicas forward them; the leader makes the others.
+     * Returns whether clients can propose, and followers forward, this kind. Only the leader
+     * creates the other kinds.
      */
     public boolean isForClients() {
         return this == COMMAND || this == SESSION || this == SESSION_COMMAND;
     }
 
     /**
-     * @throws IllegalArgumentException when no kind of this version has the code; such an entry
-     *     must never be appended, since this version can't tell what applying it means
+     * Returns the kind with the given code.
+     *
+     * @throws IllegalArgumentException if the code is unknown. Such an entry must not be appended,
+     *     because this version cannot apply it
      */
     public static EntryKind ofCode(int code) {
         if (code < 1 || code >= BY_CODE.length) {

@@ -1,66 +1,73 @@
 package dev.lockstep.raft.model;
 
 /**
- * Why a replica or a host stopped, or refused something.
+ * The reason why a replica or host halted or rejected something. See {@code
+ * docs/operations/troubleshooting.md} for remedies.
  *
- * @param code its stable name, for code and alerts
- * @param message what happened, where, what it means for the data and what to do
+ * @param code a stable identifier for programs and alerts
+ * @param message what happened and where, what it means for the data, and what to do
  */
 public record Fault(Code code, String message) {
-    /** Stable names of faults. */
+    /** Stable identifiers of faults. */
     public enum Code {
-        /** This node's directory was wiped: it is not the voter that it was. */
+        /**
+         * The node's directory was wiped, so its replica is no longer the voter that the group
+         * knows.
+         */
         AMNESIA,
         /**
-         * This node's directory holds less than it once confirmed: an older copy was put in its
-         * place.
+         * The node's directory was replaced by an older copy and lacks data that the node
+         * acknowledged.
          */
         LOG_REVERTED,
-        /** The nodes don't agree on who founds the group. */
+        /** The nodes disagree about the group's initial voters. */
         FOUNDING_MISMATCH,
         /**
-         * The group isn't founded yet: founders are missing, or it may exist already on hosts that
-         * don't answer, and its founders have lost it.
+         * Bootstrap is waiting for initial voters, or for unreachable peers on which the group may
+         * already exist.
          */
         FOUNDING_WAITS,
-        /** The other side is of another cluster, or not the node that it was dialled as. */
+        /**
+         * The peer belongs to another cluster, is not the expected node, or uses a node ID that
+         * another process uses.
+         */
         WRONG_PEER,
         /**
-         * One of two hosts couldn't prove to the other, by its certificate, which node it is, or is
-         * none that the other takes.
+         * One of two hosts failed to prove its identity by certificate, or is not a node that the
+         * other accepts.
          */
         PEER_AUTH_FAILED,
         /**
-         * The other side speaks no protocol version that this one speaks, or the file is of another
+         * The hosts have no protocol version in common, or a file has an unsupported format
          * version.
          */
         INCOMPATIBLE_VERSION,
-        /** The directory is of another cluster or node. */
+        /** The directory belongs to another cluster or node. */
         WRONG_DIRECTORY,
-        /** Another process uses the directory. */
+        /** The directory is in use by another process. */
         DIRECTORY_LOCKED,
-        /** Bytes that were durable are damaged. */
+        /** Durable log data is corrupt. */
         LOG_CORRUPT,
-        /** A file is missing or too short. */
+        /** A log file is missing or truncated. */
         LOG_GAP,
-        /** A snapshot that was durable is damaged or missing. */
+        /** A durable snapshot is corrupt or missing. */
         SNAPSHOT_CORRUPT,
         /**
-         * The disk has no room for the log; what was acknowledged is safe, and it goes on by
-         * itself.
+         * The disk has no space for the log. Acknowledged data is safe, and the host resumes
+         * automatically when space is available.
          */
         DISK_FULL,
-        /** A write or sync failed; what is on the disk is not known any more. */
-        STORAGE_FAILED,
-        /** This replica's state differs from that of a majority, though their logs are the same. */
-        STATE_DIVERGED,
         /**
-         * The state that the state machine keeps durably itself isn't that of this replica's log.
+         * A disk operation failed. After a failed write or sync, the disk's contents are unknown.
          */
+        STORAGE_FAILED,
+        /** The replica's state differs from a majority's although their logs match. */
+        STATE_DIVERGED,
+        /** A durable state machine's store does not match the replica's log. */
         STATE_MISMATCH,
-        /** The state machine threw. */
+        /** The state machine threw an exception. */
         STATE_MACHINE_FAILED,
-        /** A bug in Lockstep: a step broke one of its own rules. */
+        /** An internal invariant was violated. This is a bug in Lockstep. */
         BUG
     }
 

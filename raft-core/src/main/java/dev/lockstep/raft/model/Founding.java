@@ -3,20 +3,21 @@ package dev.lockstep.raft.model;
 import java.util.UUID;
 
 /**
- * How a group began: the list that its initial voters exchanged, and the UUID drawn with it. Who
- * durably holds one refuses any other, so a group can't be founded twice.
+ * A group's bootstrap record: the initial membership that its initial voters agreed on. A replica
+ * that has persisted one record rejects any other, which prevents a second bootstrap of the group.
  *
- * @param uuid drawn by the founder; two groups of one name differ in it
- * @param initial the membership before the first entry
- * @param complete whether every initial voter is known to hold this founding durably; before that
- *     no replica votes, acknowledges or campaigns
+ * @param uuid a random ID generated at bootstrap, which distinguishes groups with the same name
+ * @param initial the membership before the first log entry
+ * @param complete whether every initial voter is known to have persisted this record. Until then no
+ *     replica votes, acknowledges entries or campaigns
  */
 public record Founding(UUID uuid, Membership initial, boolean complete) {
+    /** Returns a copy that is marked complete. */
     public Founding completed() {
         return new Founding(uuid, initial, true);
     }
 
-    /** Whether the other one speaks of the same beginning, complete or not. */
+    /** Returns whether both records describe the same bootstrap, ignoring {@link #complete}. */
     public boolean sameAs(Founding other) {
         return uuid.equals(other.uuid) && initial.equals(other.initial);
     }

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.model;
 
 /**
- * The name of one Raft group (one Raft cluster and its state machine). Frames and log records carry
- * its 64-bit {@link #key} instead of the name, so that they have a fixed size.
+ * The name of a Raft group: one replicated log and its state machine. Network frames and log
+ * records carry the fixed-size {@link #key} instead of the name.
  *
- * @param name 1 to 64 characters out of {@code A-Z a-z 0-9 . _ -}
+ * @param name 1 to 64 characters from {@code A-Z a-z 0-9 . _ -}
  */
 public record GroupId(String name) implements Comparable<GroupId> {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -14,14 +14,19 @@ public record GroupId(String name) implements Comparable<GroupId> {
         Names.check("group id", name);
     }
 
+    /**
+     * Returns the ID with the given name.
+     *
+     * @throws IllegalArgumentException if the name is invalid
+     */
     public static GroupId of(String name) {
         return new GroupId(name);
     }
 
     /**
-     * The group's number on disk and wire: FNV-1a over the name, mixed by the finalizer of
-     * SplitMix64. The same on every host and in every version. Two names with one key can't be open
-     * on the same host; the second is refused.
+     * Returns the group's 64-bit key on disk and on the wire: the FNV-1a hash of the name, mixed
+     * with the SplitMix64 finalizer. It is the same on every host and in every version. If two
+     * names collide, a host refuses to open the second.
      */
     public long key() {
         long hash = FNV_OFFSET;

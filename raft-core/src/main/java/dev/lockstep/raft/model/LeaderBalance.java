@@ -6,12 +6,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What {@code RaftHost.balanceLeaders} has done.
+ * The result of {@code RaftHost.balanceLeaders}.
  *
- * @param moved the groups that this host led and has handed over, by who leads them now
- * @param kept those that it meant to hand over and that nobody was seen to take over, by the
- *     reason: a {@link NotDone} where nothing happened, an {@link OutcomeUnknown} where the
- *     successor was asked, and may still do it
+ * @param moved the groups whose leadership was transferred, with their new leaders
+ * @param kept the groups whose transfer was not seen to succeed, with the reason: {@link NotDone}
+ *     if nothing happened, or {@link OutcomeUnknown} if the target may still take over
  */
 public record LeaderBalance(
         SortedMap<GroupId, NodeId> moved, SortedMap<GroupId, RaftException> kept) {

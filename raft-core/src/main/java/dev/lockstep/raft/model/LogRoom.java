@@ -1,11 +1,11 @@
 package dev.lockstep.raft.model;
 
-/** What room a host has for its log. */
+/** The state of the free space for a host's log. */
 public enum LogRoom {
-    /** All is well. */
+    /** The log has space. */
     ENOUGH,
-    /** The log has come to the bound that it was given, and waits for snapshots. */
+    /** The log has reached its configured size limit and is waiting for snapshots to free space. */
     AT_BOUND,
-    /** The disk takes no more: it is full, a quota is, or it was made read-only. */
+    /** The disk is full, over quota or read-only. */
     DISK_FULL
 }

@@ -6,15 +6,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who belongs to a group (a configuration in the dissertation's words, chapter 4). Joint while
- * {@code outgoing} isn't empty: then elections and commits need a majority of {@code voters} and
- * one of {@code outgoing} (§4.3).
+ * The members of a group, called a configuration in chapter 4 of the Raft dissertation. During
+ * joint consensus, elections and commits need a majority of both {@code voters} and {@code
+ * outgoing} (§4.3). All lists are sorted and immutable.
  *
- * @param voters the voting members, sorted; at least one
- * @param outgoing the voters of the configuration that is being left, sorted; empty unless joint
- * @param learners members that get the log and don't vote, sorted; an outgoing voter that is to
- *     become a learner is among them already
- * @param joining those of the learners that are to become voters once they have caught up, sorted
+ * @param voters the voting members; at least one
+ * @param outgoing the voters of the previous configuration; empty except during joint consensus
+ * @param learners the members that receive the log but do not vote, including outgoing voters that
+ *     are being demoted
+ * @param joining the learners that will be promoted once they have caught up
  */
 public record Membership(
         List<ReplicaId> voters,
@@ -38,35 +38,37 @@ public record Membership(
         for (ReplicaId joiner : joining) {
             if (!learners.contains(joiner)) {
                 throw new IllegalArgumentException(
-                        joiner + " is named as joining and is no learner");
+                        joiner + " is listed as joining but is not a learner");
             }
         }
     }
 
-    /** Without joining learners. */
+    /** Creates a membership without joining learners. */
     public Membership(List<ReplicaId> voters, List<ReplicaId> outgoing, List<ReplicaId> learners) {
         this(voters, outgoing, learners, List.of());
     }
 
+    /** Returns a membership that consists only of the given voters. */
     public static Membership ofVoters(List<ReplicaId> voters) {
         return new Membership(voters, List.of(), List.of());
     }
 
+    /** Returns whether this is a joint configuration. */
     public boolean isJoint() {
         return !outgoing.isEmpty();
     }
 
-    /** Whether this replica, in just this incarnation, has a vote. */
+    /** Returns whether the replica, with this exact incarnation, is a current or outgoing voter. */
     public boolean isVoter(ReplicaId replica) {
         return voters.contains(replica) || outgoing.contains(replica);
     }
 
-    /** Whether any voter is a witness. */
+    /** Returns whether any current or outgoing voter is a witness. */
     public boolean hasWitnesses() {
         return witnesses(voters) + witnesses(outgoing) > 0;
     }
 
-    /** How many of them are witnesses. */
+    /** Returns the number of witnesses in a list. */
     public static int witnesses(List<ReplicaId> replicas) {
         int witnesses = 0;
         for (int i = 0; i < replicas.size(); i++) {
@@ -75,11 +77,12 @@ public record Membership(
         return witnesses;
     }
 
+    /** Returns whether the replica, with this exact incarnation, is a voter or learner. */
     public boolean contains(ReplicaId replica) {
         return isVoter(replica) || learners.contains(replica);
     }
 
-    /** The member on that host, whatever its part; null when there is none. */
+    /** Returns the voter or learner on a node, or {@code null} if there is none. */
     public @Nullable ReplicaId on(NodeId node) {
         ReplicaId found = find(voters, node);
         if (found == null) {
@@ -88,7 +91,7 @@ public record Membership(
         return found != null ? found : find(learners, node);
     }
 
-    /** Every member once, sorted. */
+    /** Returns all members, sorted and without duplicates. */
     public List<ReplicaId> replicas() {
         TreeMap<ReplicaId, ReplicaId> all = new TreeMap<>();
         voters.forEach(r -> all.put(r, r));
@@ -106,13 +109,13 @@ public record Membership(
         return null;
     }
 
-    private static List<ReplicaId> sorted(String what, List<ReplicaId> replicas) {
+    private static List<ReplicaId> sorted(String role, List<ReplicaId> replicas) {
         List<ReplicaId> sorted = new ArrayList<>(replicas);
         sorted.sort(null);
         for (int i = 1; i < sorted.size(); i++) {
             if (sorted.get(i).node().equals(sorted.get(i - 1).node())) {
                 throw new IllegalArgumentException(
-                        what + " " + sorted.get(i).node() + " is named twice");
+                        role + " " + sorted.get(i).node() + " is named twice");
             }
         }
         return List.copyOf(sorted);

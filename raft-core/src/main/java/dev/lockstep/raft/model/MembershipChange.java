@@ -6,48 +6,45 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A change of a group's members, made as a whole or not at all (§4.3). Nodes are named; the leader
- * knows which replica, in which incarnation, lives on each.
+ * An atomic change to a group's membership (§4.3). Steps name nodes; the leader determines the
+ * replica and incarnation on each.
  *
- * @param steps at least one; no node is named twice
- * @param expected the index of the configuration that this change was decided upon: with any other
- *     in force it is refused; {@link #ANY} to change whatever is there
+ * @param steps one or more steps, each for a different node
+ * @param expected the {@link Configuration#index} that must be current for the change to be
+ *     accepted, or {@link #ANY}
  */
 public record MembershipChange(List<Step> steps, long expected) {
-    /** For {@code expected}: whatever is in force. */
+    /** The value of {@code expected} that matches any configuration. */
     public static final long ANY = -1;
 
-    /** What one step does. */
+    /** The operation that a step performs. */
     public enum Action {
-        /** A node that is no member gets the log from now on, and has no vote. */
+        /** Adds a non-member as a learner, which receives the log but does not vote. */
         ADD_LEARNER,
         /**
-         * A node that is no member, or is a learner, becomes a voter on its own once it has caught
-         * up; until then it is a learner.
+         * Makes a non-member or learner a voter. It is a learner until it has caught up, and is
+         * then promoted automatically.
          */
         ADD_VOTER,
-        /** A node that is no member is added as a voter; a member stays what it is. */
+        /** Adds a non-member as {@link #ADD_VOTER} does. An existing member keeps its role. */
         JOIN,
         /**
-         * A node that is no member and has this group open as a witness becomes a voter on its own
-         * once it has caught up; until then it is a learner. What was opened as one kind never
-         * becomes the other: remove it, and add it with an empty directory.
+         * Adds a non-member that has opened the group as a witness. It is a learner until it has
+         * caught up, and is then promoted automatically. To convert between a witness and a full
+         * replica, remove the node and add it again with an empty directory.
          */
         ADD_WITNESS,
-        /** A learner that has caught up becomes a voter by this change. */
+        /** Makes a learner that has caught up a voter as part of this change. */
         PROMOTE,
-        /** A voter becomes a learner. */
+        /** Makes a voter a learner. */
         DEMOTE,
-        /** A member becomes none. */
+        /** Removes a member. */
         REMOVE,
-        /**
-         * The node's directory was wiped: what was a member there is removed, and what lives there
-         * now joins in its place.
-         */
+        /** Replaces a member whose directory was lost with the new replica on the same node. */
         REPLACE
     }
 
-    /** One node's part of a change. */
+    /** One action on one node. */
     public record Step(Action action, NodeId node) {
         @Override
         public String toString() {
@@ -68,75 +65,81 @@ public record MembershipChange(List<Step> steps, long expected) {
             }
         }
         if (expected < ANY) {
-            throw new IllegalArgumentException("no configuration has the index " + expected);
+            throw new IllegalArgumentException(
+                    "the expected configuration index must be at least 0, or ANY: " + expected);
         }
     }
 
+    /** Returns a new builder. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Collects the steps of a change. */
+    /** Collects the steps of a change. Builders are not thread-safe. */
     public static final class Builder {
         private final List<Step> steps = new ArrayList<>();
         private long expected = ANY;
 
         private Builder() {}
 
-        /** See {@link Action#ADD_LEARNER}. */
+        /** Adds a non-voting member. See {@link Action#ADD_LEARNER}. */
         public Builder addLearner(String node) {
             return step(Action.ADD_LEARNER, node);
         }
 
-        /** Adds a voter, or makes one of a learner; see {@link Action#ADD_VOTER}. */
+        /**
+         * Adds a voter, or promotes a learner once it has caught up. See {@link Action#ADD_VOTER}.
+         */
         public Builder addVoter(String node) {
             return step(Action.ADD_VOTER, node);
         }
 
         /**
-         * Adds a voter, and leaves a learner one: what {@code RaftHost.join} asks for at each
-         * start; see {@link Action#JOIN}.
+         * Adds a voter unless the node is already a member, as {@code RaftHost.join} does on each
+         * start. See {@link Action#JOIN}.
          */
         public Builder join(String node) {
             return step(Action.JOIN, node);
         }
 
-        /** See {@link Action#ADD_WITNESS}. */
+        /** Adds a witness. See {@link Action#ADD_WITNESS}. */
         public Builder addWitness(String node) {
             return step(Action.ADD_WITNESS, node);
         }
 
-        /** See {@link Action#PROMOTE}. */
+        /** Promotes a learner that has caught up. See {@link Action#PROMOTE}. */
         public Builder promote(String node) {
             return step(Action.PROMOTE, node);
         }
 
-        /** See {@link Action#DEMOTE}. */
+        /** Demotes a voter to a learner. */
         public Builder demote(String node) {
             return step(Action.DEMOTE, node);
         }
 
-        /** See {@link Action#REMOVE}. */
+        /** Removes a member. */
         public Builder remove(String node) {
             return step(Action.REMOVE, node);
         }
 
-        /**
-         * Takes in the new replica of a node that is a member and has lost its directory; see
-         * {@link Action#REPLACE}.
-         */
+        /** Replaces a member that lost its directory. See {@link Action#REPLACE}. */
         public Builder replace(String node) {
             return step(Action.REPLACE, node);
         }
 
-        /** Only if the configuration of that index is in force. */
+        /**
+         * Makes the change conditional on the current {@link Configuration#index}. Default: {@link
+         * MembershipChange#ANY}.
+         */
         public Builder expecting(long configurationIndex) {
             expected = configurationIndex;
             return this;
         }
 
         /**
-         * @throws IllegalArgumentException when there is no step, or a node is named twice
+         * Returns the change.
+         *
+         * @throws IllegalArgumentException if there are no steps or a node is named twice
          */
         public MembershipChange build() {
             return new MembershipChange(steps, expected);

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The bytes of a membership: the payload of an entry of kind {@link EntryKind#CONFIGURATION}, the
- * same on disk, on the wire and in snapshots, so they never change but by a new first byte.
+ * Encodes the payload of {@link EntryKind#CONFIGURATION} entries. The encoding is used on disk, on
+ * the wire and in snapshots, so any change requires a new version byte.
  *
  * <pre>
  *   u8 1 | voters | outgoing | learners | joining
  *   each list:    u16 count, then the replicas
- *   each replica: u8 length, the node's name in ASCII, 16 bytes incarnation
+ *   each replica: u8 length, node ID in ASCII, 16-byte incarnation
  * </pre>
  */
 public final class MembershipFormat {
@@ -23,6 +23,7 @@ public final class MembershipFormat {
 
     private MembershipFormat() {}
 
+    /** Encodes a membership. */
     public static Payload encode(Membership membership) {
         ByteBuffer bytes = ByteBuffer.allocate(sizeBytes(membership));
         bytes.put(VERSION);
@@ -39,7 +40,9 @@ public final class MembershipFormat {
     }
 
     /**
-     * @throws IllegalArgumentException when the bytes are no membership that this version knows
+     * Decodes a membership.
+     *
+     * @throws IllegalArgumentException if the payload is malformed or has an unknown version
      */
     public static Membership decode(Payload payload) {
         ByteBuffer bytes = payload.asByteBuffer();
@@ -54,11 +57,11 @@ public final class MembershipFormat {
                             replicas(bytes), replicas(bytes), replicas(bytes), replicas(bytes));
             if (bytes.hasRemaining()) {
                 throw new IllegalArgumentException(
-                        bytes.remaining() + " bytes follow a membership");
+                        bytes.remaining() + " unexpected bytes follow the encoded membership");
             }
             return membership;
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("a membership ends too early", e);
+            throw new IllegalArgumentException("the encoded membership is truncated", e);
         }
     }
 

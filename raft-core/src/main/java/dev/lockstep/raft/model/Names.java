@@ -1,17 +1,17 @@
 package dev.lockstep.raft.model;
 
-/** The one rule for every name that ends up in files, frames and logs. */
+/** Validates the names that appear in files, network frames and logs. */
 final class Names {
-    private static final int LONGEST = 64;
+    private static final int MAX_LENGTH = 64;
 
     private Names() {}
 
-    static void check(String what, String name) {
-        if (name.isEmpty() || name.length() > LONGEST) {
+    static void check(String label, String name) {
+        if (name.isEmpty() || name.length() > MAX_LENGTH) {
             throw new IllegalArgumentException(
-                    what
+                    label
                             + " must have 1 to "
-                            + LONGEST
+                            + MAX_LENGTH
                             + " characters, has "
                             + name.length()
                             + ": '"
@@ -21,8 +21,8 @@ final class Names {
         for (int i = 0; i < name.length(); i++) {
             if (!allowed(name.charAt(i))) {
                 throw new IllegalArgumentException(
-                        what
-                                + " may hold A-Z a-z 0-9 . _ - only, has '"
+                        label
+                                + " may contain only A-Z a-z 0-9 . _ - but has '"
                                 + name.charAt(i)
                                 + "' at "
                                 + i

@@ -1,16 +1,21 @@
 package dev.lockstep.raft.model;
 
 /**
- * The name of one host in a cluster. It is an identity, never an address: a host keeps its node id
- * when its address changes.
+ * The name of a host in a cluster. It is an identity, not an address: a host keeps its node ID when
+ * its address changes.
  *
- * @param value 1 to 64 characters out of {@code A-Z a-z 0-9 . _ -}
+ * @param value 1 to 64 characters from {@code A-Z a-z 0-9 . _ -}
  */
 public record NodeId(String value) implements Comparable<NodeId> {
     public NodeId {
         Names.check("node id", value);
     }
 
+    /**
+     * Returns the ID with the given name.
+     *
+     * @throws IllegalArgumentException if the name is invalid
+     */
     public static NodeId of(String value) {
         return new NodeId(value);
     }

@@ -1,54 +1,61 @@
 package dev.lockstep.raft.model;
 
 /**
- * This call did nothing, and will do nothing. With {@code proposeOnce} an earlier call with the
- * same sequence may have taken effect, so its command must not be proposed in another session. A
- * failed read is always this.
+ * Signals that a call had no effect and never will, so it is safe to retry. Reads always fail with
+ * this type.
+ *
+ * <p>With {@code proposeOnce}, an earlier call with the same sequence number may have taken effect,
+ * so do not retry that command in another session.
  */
 public non-sealed class NotDone extends RaftException {
     private static final long serialVersionUID = 1;
 
-    /** Why nothing was done. */
+    /** The reason why a call had no effect. */
     public enum Reason {
-        /** No leader could be reached before the deadline. */
+        /** No leader was reachable before the timeout. */
         NO_LEADER,
-        /** This replica didn't get as far in the log as the read needs before its deadline. */
+        /** This replica did not apply the log far enough for the read before the timeout. */
         BEHIND,
-        /** A bounded queue is full; see {@link Overloaded}. */
+        /** A bounded queue is full. See {@link Overloaded}. */
         OVERLOADED,
-        /** The leader's disk has no room, and nobody who has could take its place yet. */
+        /** The leader's disk is full, and no voter with free space has taken over yet. */
         DISK_FULL,
-        /** The payload is above the limit; trying again won't help. */
+        /** The payload exceeds the size limit. Retrying will not help. */
         TOO_LARGE,
         /** The group or its host is closed. */
         CLOSED,
-        /** The replica has stopped with a {@link Fault}, which the message names. */
+        /** The replica has halted with the {@link Fault} named in the message. */
         HALTED,
-        /** The leader refused it; the message says why. */
+        /** The request was rejected for the reason given in the message. */
         REFUSED,
-        /** State machine or disk failed to make a snapshot; the message says how. */
+        /** The state machine or the disk failed to produce a snapshot. */
         SNAPSHOT_FAILED,
-        /** The leader lost its leadership, and the next one committed another in its place. */
+        /**
+         * The leader was deposed, and its successor committed a different entry at the command's
+         * index.
+         */
         OVERWRITTEN,
         /**
-         * The session has expired or was closed. This call ran nothing; an earlier one may have.
+         * The session has expired or was closed. This call had no effect, but an earlier one may
+         * have.
          */
         SESSION_EXPIRED,
         /**
-         * The session, or all of the group together, hold as many answers as they may: some
-         * commands must end first.
+         * The session, or the group's session table, cannot retain more responses until pending
+         * commands finish.
          */
         SESSION_FULL,
-        /** The group has as many sessions as it may: some must be closed or expire first. */
+        /** The group has reached its session limit. Other sessions must close or expire first. */
         TOO_MANY_SESSIONS,
-        /** The state machine's query threw. */
+        /** The state machine's query threw an exception, or its response could not be decoded. */
         QUERY_FAILED,
-        /** This replica is a witness, which has no state to read; ask another. */
+        /** This replica is a witness and has no state. Read from another replica. */
         WITNESS
     }
 
     private final Reason reason;
 
+    /** Creates an exception with a reason and a detail message. */
     public NotDone(Reason reason, String message) {
         super(message);
         this.reason = reason;
@@ -59,6 +66,7 @@ public non-sealed class NotDone extends RaftException {
         this.reason = reason;
     }
 
+    /** Returns why the call had no effect. */
     public final Reason reason() {
         return reason;
     }

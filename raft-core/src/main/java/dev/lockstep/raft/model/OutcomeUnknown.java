@@ -1,13 +1,16 @@
 package dev.lockstep.raft.model;
 
 /**
- * The command may have taken effect, may still take effect, or never will: its leader lost its
- * term, or the deadline passed, before the outcome was known here. Trying again may run it twice,
- * unless the command is idempotent or proposed in a session under the same sequence.
+ * Signals that a command may have taken effect, may still do so, or never will. Typically the
+ * leader changed or the timeout expired before this host learned the outcome.
+ *
+ * <p>A retry may apply the command twice. Retry only if the command is idempotent, or with the same
+ * session and sequence number.
  */
 public non-sealed class OutcomeUnknown extends RaftException {
     private static final long serialVersionUID = 1;
 
+    /** Creates an exception with a detail message. */
     public OutcomeUnknown(String message) {
         super(message);
     }

@@ -3,21 +3,27 @@ package dev.lockstep.raft.model;
 import java.time.Duration;
 
 /**
- * Refused at once since a bounded queue is full. Nothing was done; try again after {@link
- * #retryAfter}: when half of what waits on this host should have ended, by the rate at which it
- * ends now. It has no stack trace, and calls that are refused at the same time may get the same
- * one, so that a flood of them costs little.
+ * Signals backpressure: the call was rejected immediately because a bounded queue is full. It had
+ * no effect and can be retried after {@link #retryAfter}.
+ *
+ * <p>To keep rejections cheap, this exception has no stack trace, and concurrent calls may share
+ * one instance.
  */
 public final class Overloaded extends NotDone {
     private static final long serialVersionUID = 1;
 
     private final Duration retryAfter;
 
+    /** Creates an exception with a detail message and a suggested retry delay. */
     public Overloaded(String message, Duration retryAfter) {
         super(Reason.OVERLOADED, message, false);
         this.retryAfter = retryAfter;
     }
 
+    /**
+     * Returns the suggested retry delay: the estimated time for half of this host's backlog to
+     * drain at the current rate. Concurrent callers get the same value, so add jitter.
+     */
     public Duration retryAfter() {
         return retryAfter;
     }

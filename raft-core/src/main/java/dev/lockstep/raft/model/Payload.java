@@ -6,13 +6,17 @@ import java.util.Arrays;
 import java.util.zip.Checksum;
 
 /**
- * Immutable bytes: a command, a query, a result. Equal when the bytes are. {@link #wrap} shares an
- * array that its giver must never change again, {@link #from} and {@link #asByteBuffer} share this
- * one's; everything else copies.
+ * An immutable byte sequence that holds a command, query or response. Payloads are thread-safe, and
+ * are equal if their bytes are equal.
+ *
+ * <p>{@link #wrap} shares the caller's array, which must not be modified afterwards. {@link #from}
+ * and {@link #asByteBuffer} share this payload's array. All other conversions copy.
  */
 public final class Payload {
+    /** The payload of size 0. */
     public static final Payload EMPTY = new Payload(new byte[0], 0, 0);
-    private static final int SHOWN = 12;
+
+    private static final int PREVIEW_BYTES = 12;
 
     private final byte[] bytes;
     private final int offset;
@@ -24,110 +28,123 @@ public final class Payload {
         this.size = size;
     }
 
-    /** Eight bytes, most significant first; {@link #asLong} reads them back. */
+    /** Returns a payload with the value as eight big-endian bytes. See {@link #asLong}. */
     public static Payload of(long value) {
         byte[] bytes = new byte[Long.BYTES];
         ByteBuffer.wrap(bytes).putLong(value);
         return new Payload(bytes, 0, bytes.length);
     }
 
-    /** The text in UTF-8; {@link #asString} reads it back. */
+    /** Returns a payload with the text in UTF-8. See {@link #asString}. */
     public static Payload of(String text) {
         return wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
+    /** Returns a payload with a copy of the array. */
     public static Payload copyOf(byte[] bytes) {
         return wrap(bytes.clone());
     }
 
-    /** Shares {@code bytes}, which nobody may change from now on. */
+    /** Wraps an array without copying. The array must not be modified afterwards. */
     public static Payload wrap(byte[] bytes) {
         return bytes.length == 0 ? EMPTY : new Payload(bytes, 0, bytes.length);
     }
 
     /**
-     * Shares a part of {@code bytes}, which nobody may change from now on.
+     * Wraps a range of an array without copying. The array must not be modified afterwards.
      *
-     * @throws IndexOutOfBoundsException when the part isn't inside the array
+     * @throws IndexOutOfBoundsException if the range is outside the array
      */
     public static Payload wrap(byte[] bytes, int offset, int size) {
         if (offset < 0 || size < 0 || offset > bytes.length - size) {
             throw new IndexOutOfBoundsException(
-                    offset + "+" + size + " isn't inside of " + bytes.length + " bytes");
+                    offset + "+" + size + " is out of bounds for length " + bytes.length);
         }
         return size == 0 ? EMPTY : new Payload(bytes, offset, size);
     }
 
+    /** Returns the number of bytes. */
     public int size() {
         return size;
     }
 
     /**
-     * @throws IndexOutOfBoundsException when {@code at} is negative or at least {@link #size}
+     * Returns the byte at an index.
+     *
+     * @throws IndexOutOfBoundsException if {@code index} is negative or not less than {@link #size}
      */
-    public byte byteAt(int at) {
-        if (at < 0 || at >= size) {
-            throw new IndexOutOfBoundsException(at + " of " + size + " bytes");
+    public byte byteAt(int index) {
+        if (index < 0 || index >= size) {
+            throw new IndexOutOfBoundsException(
+                    "index " + index + " is out of bounds for length " + size);
         }
-        return bytes[offset + at];
+        return bytes[offset + index];
     }
 
     /**
-     * What {@link #of(long)} was given.
+     * Decodes a payload created by {@link #of(long)}.
      *
-     * @throws IllegalStateException when there aren't just eight bytes
+     * @throws IllegalStateException if the size is not exactly eight bytes
      */
     public long asLong() {
         if (size != Long.BYTES) {
-            throw new IllegalStateException("a long has 8 bytes, this payload " + size);
+            throw new IllegalStateException(
+                    "a long needs exactly 8 bytes, but this payload has " + size);
         }
         return ByteBuffer.wrap(bytes, offset, size).getLong();
     }
 
-    /** The bytes read as UTF-8. */
+    /** Decodes the bytes as UTF-8. */
     public String asString() {
         return new String(bytes, offset, size, StandardCharsets.UTF_8);
     }
 
+    /** Returns a copy of the bytes. */
     public byte[] toByteArray() {
         return Arrays.copyOfRange(bytes, offset, offset + size);
     }
 
-    /** A read-only view, from position 0 to {@link #size}. */
+    /** Returns a read-only view with position 0 and limit {@link #size}. */
     public ByteBuffer asByteBuffer() {
         return ByteBuffer.wrap(bytes, offset, size).slice().asReadOnlyBuffer();
     }
 
-    /** Puts all bytes into {@code target}, with one copy. */
+    /** Copies all bytes into a buffer and advances its position. */
     public void writeTo(ByteBuffer target) {
         target.put(bytes, offset, size);
     }
 
     /**
-     * Puts the {@code length} bytes from {@code from} on into {@code target}, with one copy.
+     * Copies a range of bytes into a buffer without changing its position.
      *
-     * @param at where in the target; its position stays
+     * @param target the destination
+     * @param index the first index to write in {@code target}
+     * @param from the first index to read in this payload
+     * @param length the number of bytes
+     * @throws IndexOutOfBoundsException if either range is out of bounds
      */
-    public void writeTo(ByteBuffer target, int at, int from, int length) {
+    public void writeTo(ByteBuffer target, int index, int from, int length) {
         if (from < 0 || length < 0 || from > size - length) {
             throw new IndexOutOfBoundsException(
-                    from + "+" + length + " isn't inside of " + size + " bytes");
+                    from + "+" + length + " is out of bounds for length " + size);
         }
-        target.put(at, bytes, offset + from, length);
+        target.put(index, bytes, offset + from, length);
     }
 
     /**
-     * What follows the first {@code skipped} bytes; shares their array.
+     * Returns the bytes from index {@code start} to the end, without copying.
      *
-     * @throws IndexOutOfBoundsException when there aren't so many
+     * @throws IndexOutOfBoundsException if {@code start} is negative or greater than {@link #size}
      */
-    public Payload from(int skipped) {
-        if (skipped < 0 || skipped > size) {
-            throw new IndexOutOfBoundsException(skipped + " of " + size + " bytes");
+    public Payload from(int start) {
+        if (start < 0 || start > size) {
+            throw new IndexOutOfBoundsException(
+                    "start " + start + " is out of bounds for length " + size);
         }
-        return skipped == size ? EMPTY : new Payload(bytes, offset + skipped, size - skipped);
+        return start == size ? EMPTY : new Payload(bytes, offset + start, size - start);
     }
 
+    /** Updates a checksum with all bytes. */
     public void addTo(Checksum checksum) {
         checksum.update(bytes, offset, size);
     }
@@ -153,14 +170,14 @@ public final class Payload {
         return hash;
     }
 
-    /** Size and first bytes, such as {@code [3: 010203]}. */
+    /** Returns the size and the first bytes in hexadecimal, such as {@code [3: 010203]}. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder().append('[').append(size).append(": ");
-        for (int i = 0; i < Math.min(size, SHOWN); i++) {
+        for (int i = 0; i < Math.min(size, PREVIEW_BYTES); i++) {
             text.append(Character.forDigit(bytes[offset + i] >> 4 & 15, 16));
             text.append(Character.forDigit(bytes[offset + i] & 15, 16));
         }
-        return text.append(size > SHOWN ? "…]" : "]").toString();
+        return text.append(size > PREVIEW_BYTES ? "…]" : "]").toString();
     }
 }

@@ -3,12 +3,12 @@ package dev.lockstep.raft.model;
 import java.util.List;
 
 /**
- * Where a host is reached. The name is resolved again at each connection, and is never taken for
- * the host's identity.
+ * The network address of a node. The host name is resolved for each connection and is never used as
+ * the node's identity.
  *
- * @param node who lives there
- * @param host a name or an IP address; brackets around an IPv6 address, as in a URI, are left out
- * @param port 1 to 65535
+ * @param node the node
+ * @param host a host name or IP address; brackets around an IPv6 address are removed
+ * @param port the port, from 1 to 65535
  */
 public record PeerAddress(NodeId node, String host, int port) {
     public PeerAddress {
@@ -25,9 +25,9 @@ public record PeerAddress(NodeId node, String host, int port) {
     }
 
     /**
-     * Reads {@code n1=host:port}; an IPv6 address stands in brackets.
+     * Parses {@code node=host:port}. Write an IPv6 address in brackets.
      *
-     * @throws IllegalArgumentException when the text is not of that form
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static PeerAddress parse(String text) {
         int equals = text.indexOf('=');

@@ -1,23 +1,23 @@
 package dev.lockstep.raft.model;
 
 /**
- * What a leader knows of one other replica of its group, at one moment.
+ * A leader's point-in-time view of replication to one peer.
  *
- * @param replica who it is; on its node another one may live by now
- * @param voter whether it has a vote in the configuration at the leader's log end
- * @param reachable whether messages can be sent to its node now
- * @param match it durably holds the leader's log up to here
- * @param next the entry to send next; what lies between is on its way
- * @param lagEntries how many entries of the leader's log it isn't known to hold
- * @param lagBytes their bytes; {@link #UNKNOWN} where some are not in the leader's memory any more
- * @param lagMillis for how long the first entry that it isn't known to hold has been in the log: at
- *     least so long where that entry is not in the leader's memory any more, and 0 when it holds
- *     all
- * @param inFlightMessages sent, with entries, and not acknowledged
- * @param inFlightBytes of their entries
- * @param stage how it is brought up to date
- * @param silentNanos how long ago it was heard; if never in this leadership, when that began
- * @param stalledMillis for how long its disk or state machine has been stuck, as it said itself
+ * @param replica the peer; its node may since have created another incarnation
+ * @param voter whether the peer votes in the leader's latest configuration
+ * @param reachable whether messages can be sent to its node
+ * @param match the highest index known to be durable on the peer
+ * @param next the next index to send; entries between {@code match} and {@code next} are in flight
+ * @param lagEntries the number of the leader's entries that the peer has not acknowledged
+ * @param lagBytes their size, or {@link #UNKNOWN} if some are no longer in the leader's cache
+ * @param lagMillis the age of the oldest unacknowledged entry, or 0 if there is none; a lower bound
+ *     if that entry is no longer cached
+ * @param inFlightMessages the number of unacknowledged messages that carry entries
+ * @param inFlightBytes the size of their entries
+ * @param stage the replication mode
+ * @param silentNanos the time since the peer's last message, or since this leader was elected if
+ *     there has been none
+ * @param stalledMillis how long the peer reports its disk or state machine to have been stalled
  */
 public record PeerProgress(
         ReplicaId replica,
@@ -33,24 +33,25 @@ public record PeerProgress(
         Stage stage,
         long silentNanos,
         long stalledMillis) {
-    /** The value of {@link #lagBytes} when nobody has counted. */
+    /** The value of {@link #lagBytes} when the size is unknown. */
     public static final long UNKNOWN = -1;
 
-    /** How a follower is brought up to date. */
+    /** The mode in which a leader replicates to a follower. */
     public enum Stage {
-        /** It isn't known where the logs agree; one message at a time. */
+        /** The leader is searching for the last matching entry, one message at a time. */
         PROBING,
-        /** Entries are sent ahead of their acknowledgements. */
+        /** The leader pipelines entries without waiting for acknowledgements. */
         REPLICATING,
         /**
-         * It needs what the leader's log doesn't hold any more, and was told to fetch a snapshot.
+         * The follower needs entries that were compacted, and has been asked to fetch a snapshot.
          */
         SNAPSHOT
     }
 
     public PeerProgress {
         if (next <= match) {
-            throw new IllegalArgumentException("next must lie behind match " + match + ": " + next);
+            throw new IllegalArgumentException(
+                    "next index (" + next + ") must be greater than match index (" + match + ")");
         }
     }
 }

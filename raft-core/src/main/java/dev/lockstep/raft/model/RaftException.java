@@ -3,8 +3,8 @@ package dev.lockstep.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a call failed. Its two kinds say whether the command may have taken effect, and so does
- * {@link #mayHaveTakenEffect}.
+ * The failure of an asynchronous call: {@link NotDone} if the call had no effect, or {@link
+ * OutcomeUnknown} if it may have.
  */
 public abstract sealed class RaftException extends RuntimeException
         permits NotDone, OutcomeUnknown {
@@ -17,20 +17,18 @@ public abstract sealed class RaftException extends RuntimeException
         this.message = message;
     }
 
-    /**
-     * @param traced false for one without a stack trace, which is cheap and may be shared
-     */
+    /** With {@code traced} false, creates a cheap, shareable exception without a stack trace. */
     RaftException(String message, boolean traced) {
         super(message, null, traced, traced);
         this.message = message;
     }
 
     /**
-     * What a call of this library failed with.
+     * Finds the {@code RaftException} in a possibly wrapped failure.
      *
-     * @param failure as {@code join}, {@code get} or a dependent stage tells it, in whatever it is
-     *     wrapped
-     * @return the first in the chain of causes; null when there is none
+     * @param failure an exception from {@code join}, {@code get} or a dependent stage
+     * @return the first {@code RaftException} in the chain of causes, starting with {@code failure}
+     *     itself, or {@code null} if there is none
      */
     public static @Nullable RaftException in(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
@@ -42,14 +40,14 @@ public abstract sealed class RaftException extends RuntimeException
     }
 
     /**
-     * Whether what was asked for may have been done, or may still be. When false it surely wasn't
-     * and won't be by this call, so that it may be tried again.
+     * Returns whether the call may have taken effect or may still do so. If {@code false}, it is
+     * safe to retry.
      */
     public final boolean mayHaveTakenEffect() {
         return this instanceof OutcomeUnknown;
     }
 
-    /** What happened, where, and what it means for the command. */
+    /** Returns what happened, where, and what it means for the command. */
     @Override
     public final String getMessage() {
         return message;

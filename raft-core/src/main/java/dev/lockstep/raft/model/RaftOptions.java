@@ -3,70 +3,57 @@ package dev.lockstep.raft.model;
 import java.time.Duration;
 
 /**
- * Every limit and time of a host's groups, with its unit. {@link #defaults} suits hosts of one
- * region; {@link #with} changes single values. All replicas of a group should have the same.
+ * The timeouts and limits of a group. The {@linkplain #defaults defaults} suit hosts in one region.
+ * Use {@link #with} to change individual values:
  *
- * <p>By default the times are: {@code electionTimeout} 1 s, {@code heartbeatInterval} 100 ms,
- * {@code proposalTimeout} 10 s, {@code sessionTimeout} 10 min. In MiB: {@code maxPayloadBytes} 1,
- * {@code maxAppendBytes} 0.25, {@code maxInflightBytes} 8, {@code maxUncommittedBytes} 32, {@code
- * maxUnappliedBytes} 128, {@code maxApplyingBytes} 16, {@code cacheBytes} 16, {@code
- * hostCacheBytes} 128, {@code maxPendingBytes} 64, {@code hostPendingBytes} 128, {@code
- * snapshotBytes} 64, {@code keptLogBytes} 16, {@code snapshotChunkBytes} 1. In number: {@code
- * maxInflightMessages} 32, {@code maxSessions} 10,000, {@code maxSessionAnswers} 1,000, {@code
- * compareStateEvery} 50,000, {@code clockDriftPpm} 500, {@code electionPriority} 100.
+ * <pre>{@code
+ * RaftOptions options = RaftOptions.defaults().with()
+ *         .electionTimeout(Duration.ofSeconds(2))
+ *         .build();
+ * }</pre>
  *
- * @param electionTimeout the minimum time without a leader before a follower campaigns; the real
- *     time is drawn between once and twice this (§3.4)
- * @param heartbeatInterval how often an idle leader is heard; at most a third of {@code
- *     electionTimeout}
- * @param proposalTimeout after it a proposal or read that has no result ends: as not done if it
- *     never left this host, else as outcome unknown
- * @param maxPayloadBytes the largest command
- * @param maxAppendBytes entries' bytes in one message to a follower; a larger single entry goes
- *     alone
- * @param maxInflightMessages unanswered appends to one follower
- * @param maxInflightBytes unanswered entries' bytes to one follower
- * @param maxUncommittedBytes a leader's uncommitted entries; beyond it proposals are refused as
- *     overloaded, but one is always accepted
- * @param maxUnappliedBytes committed entries that the leader's own state machine hasn't applied;
- *     beyond it proposals are refused as overloaded, but one is always accepted
- * @param maxApplyingBytes entries handed to the state machine and not applied yet
- * @param cacheBytes newest entries of a group kept in memory for sending and applying
- * @param hostCacheBytes as many for all groups of a host: beyond it those that were used least
- *     lately keep none that isn't under way.
- * @param maxPendingBytes proposals and queries that wait on this host, in the mailbox or for a
- *     leader; beyond it they are refused as overloaded
- * @param hostPendingBytes the same for all groups of a host together: above it groups with more
- *     than their share are refused, above twice as much all are. Entries that no group can do
- *     without may take as much again beyond {@code hostCacheBytes}, then leaders with some under
- *     way refuse proposals
- * @param snapshotBytes entries applied since the last snapshot after which the next one is taken;
- *     {@link Integer#MAX_VALUE} for hardly ever
- * @param snapshotEntries as many entries do the same, whatever their bytes; 0, the default, for any
- *     number
- * @param keptLogBytes about how much of the log is kept behind the newest snapshot, for followers
- *     that are a little behind
- * @param snapshotChunkBytes a snapshot is sent in parts of so many bytes, one at a time
- * @param snapshotsFromFollowers whether a leader lets who needs a snapshot fetch it from another
- *     follower where one can serve
- * @param sessionTimeout how long, by the timestamps of the log, a client session may go unused
- *     before it expires; open sessions keep themselves alive. Well above {@code proposalTimeout}
- * @param maxSessions of a group; beyond it no session is opened
- * @param maxSessionAnswers commands of one session whose answers are kept since the client has an
- *     older one unanswered; beyond it new ones are refused
- * @param compareStateEvery after how many entries the replicas compare hashes of what they made of
- *     the log; 0 for never
- * @param leaseReads whether followers promise a leader to elect nobody for an election timeout, so
- *     that it may answer {@code ReadLevel.LEASE} by its clock. Off by default: rests on {@code
- *     clockDriftPpm}, and isn't for hosts that can be suspended with their monotonic clock stopped
- * @param clockDriftPpm how much too fast or slow a host's monotonic clock may run, in parts per
- *     million; matters with {@code leaseReads} only
- * @param sleepAfter how long a group must be quiet before its replicas fall asleep: then it costs
- *     no timer and no message until it is used, or the host of its leader is missed. At least twice
- *     {@code electionTimeout}; zero, for never, by default: it is for hosts of very many groups
- * @param electionPriority how much rather than others this replica is to lead, from 0 to 100, the
- *     one option that may differ between replicas. One of less than 100 campaigns up to an election
- *     timeout later, and hands leadership over to a healthy one of higher priority
+ * <p>Options are immutable. All replicas of a group should use the same values, except for {@code
+ * electionPriority}. Each {@link Builder} method describes its option in full.
+ *
+ * @param electionTimeout the minimum time without a leader before a follower campaigns. Default: 1
+ *     s
+ * @param heartbeatInterval the time between an idle leader's heartbeats. Default: 100 ms
+ * @param proposalTimeout the timeout of proposals and reads. Default: 10 s
+ * @param maxPayloadBytes the maximum size of a command. Default: 1 MiB
+ * @param maxAppendBytes the maximum entry bytes in one message to a follower. Default: 256 KiB
+ * @param maxInflightMessages the maximum number of unacknowledged appends per follower. Default: 32
+ * @param maxInflightBytes the maximum unacknowledged entry bytes per follower. Default: 8 MiB
+ * @param maxUncommittedBytes the limit on a leader's uncommitted entries. Default: 32 MiB
+ * @param maxUnappliedBytes the limit on committed entries that the leader has not applied. Default:
+ *     128 MiB
+ * @param maxApplyingBytes the limit on entries queued for the state machine. Default: 16 MiB
+ * @param cacheBytes the size of a group's cache of recent entries. Default: 16 MiB
+ * @param hostCacheBytes the total size of the entry caches of all groups on a host. Default: 128
+ *     MiB
+ * @param maxPendingBytes the limit on a group's pending proposals and reads on this host. Default:
+ *     64 MiB
+ * @param hostPendingBytes the limit on the pending proposals and reads of all groups on a host.
+ *     Default: 128 MiB
+ * @param snapshotBytes the log bytes applied between automatic snapshots. Default: 64 MiB
+ * @param snapshotEntries the number of entries applied between automatic snapshots. Default: 0 (no
+ *     limit)
+ * @param keptLogBytes the approximate amount of log retained before the latest snapshot. Default:
+ *     16 MiB
+ * @param snapshotChunkBytes the chunk size of snapshot transfers. Default: 1 MiB
+ * @param snapshotsFromFollowers whether a leader may direct a replica to fetch a snapshot from a
+ *     follower. Default: {@code false}
+ * @param sessionTimeout the idle time after which a client session expires. Default: 10 min
+ * @param maxSessions the maximum number of open sessions per group. Default: 10,000
+ * @param maxSessionAnswers the maximum number of responses retained per session for deduplication.
+ *     Default: 1,000
+ * @param compareStateEvery the number of entries between comparisons of the replicas' state hashes.
+ *     Default: 50,000
+ * @param leaseReads whether leader leases are enabled for {@code ReadLevel.LEASE}. Default: {@code
+ *     false}
+ * @param clockDriftPpm the monotonic clock drift that leases tolerate, in parts per million.
+ *     Default: 500
+ * @param sleepAfter the idle time after which a group becomes quiescent. Default: zero (never)
+ * @param electionPriority the preference for this replica as leader, from 0 to 100. Default: 100
  */
 public record RaftOptions(
         Duration electionTimeout,
@@ -96,8 +83,8 @@ public record RaftOptions(
         int clockDriftPpm,
         Duration sleepAfter,
         int electionPriority) {
-    /** Nanoseconds count in a long, and twice of a time must fit. */
-    private static final Duration MOST = Duration.ofDays(36_500);
+    /** Keeps twice a duration, in nanoseconds, within the range of a long. */
+    private static final Duration MAX_DURATION = Duration.ofDays(36_500);
 
     private static final int KIB = 1024;
     private static final int MIB = 1024 * KIB;
@@ -161,65 +148,65 @@ public record RaftOptions(
         atLeast("snapshotChunkBytes", snapshotChunkBytes, 1);
         atMost("snapshotChunkBytes", snapshotChunkBytes, 64 * MIB);
         atLeast("sessionTimeout", sessionTimeout, Duration.ofMillis(1));
-        atMost("electionTimeout", electionTimeout, MOST);
-        atMost("proposalTimeout", proposalTimeout, MOST);
-        atMost("sessionTimeout", sessionTimeout, MOST);
+        atMost("electionTimeout", electionTimeout, MAX_DURATION);
+        atMost("proposalTimeout", proposalTimeout, MAX_DURATION);
+        atMost("sessionTimeout", sessionTimeout, MAX_DURATION);
         atLeast("maxSessions", maxSessions, 0);
         atLeast("maxSessionAnswers", maxSessionAnswers, 1);
         atLeast("compareStateEvery", compareStateEvery, 0);
         atLeast("clockDriftPpm", clockDriftPpm, 0);
         atMost("clockDriftPpm", clockDriftPpm, 100_000);
-        atMost("sleepAfter", sleepAfter, MOST);
+        atMost("sleepAfter", sleepAfter, MAX_DURATION);
         if (sleepAfter.isNegative()
                 || (!sleepAfter.isZero()
                         && sleepAfter.compareTo(electionTimeout.multipliedBy(2)) < 0)) {
             throw new IllegalArgumentException(
-                    "sleepAfter must be zero, for never, or at least twice electionTimeout ("
+                    "sleepAfter must be zero (disabled) or at least twice electionTimeout ("
                             + electionTimeout
-                            + "), so that whoever should lead instead does so first: "
+                            + "), so that a preferred leader can take over first: "
                             + sleepAfter);
         }
         atLeast("electionPriority", electionPriority, 0);
         atMost("electionPriority", electionPriority, 100);
     }
 
+    /** Returns the default options. */
     public static RaftOptions defaults() {
         return DEFAULTS;
     }
 
-    /** A builder that begins with these options. */
+    /** Returns a builder initialized with these options. */
     public Builder with() {
         return new Builder(this);
     }
 
-    private static void atLeast(String option, Duration value, Duration least) {
-        if (value.compareTo(least) < 0) {
-            throw new IllegalArgumentException(
-                    option + " must be at least " + least + ": " + value);
+    private static void atLeast(String option, Duration value, Duration min) {
+        if (value.compareTo(min) < 0) {
+            throw new IllegalArgumentException(option + " must be at least " + min + ": " + value);
         }
     }
 
-    private static void atMost(String option, Duration value, Duration most) {
-        if (value.compareTo(most) > 0) {
-            throw new IllegalArgumentException(option + " must be at most " + most + ": " + value);
+    private static void atMost(String option, Duration value, Duration max) {
+        if (value.compareTo(max) > 0) {
+            throw new IllegalArgumentException(option + " must be at most " + max + ": " + value);
         }
     }
 
-    private static void atLeast(String option, int value, int least) {
-        if (value < least) {
-            throw new IllegalArgumentException(
-                    option + " must be at least " + least + ": " + value);
+    private static void atLeast(String option, int value, int min) {
+        if (value < min) {
+            throw new IllegalArgumentException(option + " must be at least " + min + ": " + value);
         }
     }
 
-    private static void atMost(String option, int value, int most) {
-        if (value > most) {
-            throw new IllegalArgumentException(option + " must be at most " + most + ": " + value);
+    private static void atMost(String option, int value, int max) {
+        if (value > max) {
+            throw new IllegalArgumentException(option + " must be at most " + max + ": " + value);
         }
     }
 
     /**
-     * Collects values; {@link #build} checks them. Setters are named as the options that they set.
+     * Builds {@link RaftOptions}. Values are validated by {@link #build}. Builders are not
+     * thread-safe.
      */
     public static final class Builder {
         private Duration electionTimeout;
@@ -280,146 +267,251 @@ public record RaftOptions(
             electionPriority = from.electionPriority;
         }
 
-        /** Sets the heartbeat interval too, to a tenth of it. */
+        /**
+         * Sets the minimum time without a leader before a follower campaigns. The actual time is
+         * random, between one and two times this value (§3.4). At least 10 ms. Also resets {@link
+         * #heartbeatInterval} to a tenth of the value, so set that afterwards. Default: 1 s.
+         */
         public Builder electionTimeout(Duration value) {
             electionTimeout = value;
             heartbeatInterval = value.dividedBy(10);
             return this;
         }
 
+        /**
+         * Sets the time between an idle leader's heartbeats. At least 1 ms, and at most a third of
+         * {@code electionTimeout}. Default: 100 ms.
+         */
         public Builder heartbeatInterval(Duration value) {
             heartbeatInterval = value;
             return this;
         }
 
+        /**
+         * Sets the timeout of proposals and reads. A proposal that times out fails with {@link
+         * OutcomeUnknown} if a leader may have appended it. Other proposals, and all reads, fail
+         * with {@link NotDone}. At least 1 ms. Default: 10 s.
+         */
         public Builder proposalTimeout(Duration value) {
             proposalTimeout = value;
             return this;
         }
 
+        /** Sets the maximum size of a command. At most 64 MiB. Default: 1 MiB. */
         public Builder maxPayloadBytes(int value) {
             maxPayloadBytes = value;
             return this;
         }
 
+        /**
+         * Sets the maximum entry bytes in one message to a follower. A larger entry is sent alone.
+         * At most 64 MiB. Default: 256 KiB.
+         */
         public Builder maxAppendBytes(int value) {
             maxAppendBytes = value;
             return this;
         }
 
+        /** Sets the maximum number of unacknowledged appends per follower. Default: 32. */
         public Builder maxInflightMessages(int value) {
             maxInflightMessages = value;
             return this;
         }
 
+        /** Sets the maximum unacknowledged entry bytes per follower. Default: 8 MiB. */
         public Builder maxInflightBytes(int value) {
             maxInflightBytes = value;
             return this;
         }
 
+        /**
+         * Sets the limit on a leader's uncommitted entries. Above it, proposals fail with {@link
+         * Overloaded}. A single proposal may exceed the limit. Default: 32 MiB.
+         */
         public Builder maxUncommittedBytes(int value) {
             maxUncommittedBytes = value;
             return this;
         }
 
+        /**
+         * Sets the limit on committed entries that the leader has not applied. Above it, proposals
+         * fail with {@link Overloaded}. A single proposal may exceed the limit. Default: 128 MiB.
+         */
         public Builder maxUnappliedBytes(int value) {
             maxUnappliedBytes = value;
             return this;
         }
 
+        /** Sets the limit on entries queued for the state machine. Default: 16 MiB. */
         public Builder maxApplyingBytes(int value) {
             maxApplyingBytes = value;
             return this;
         }
 
+        /**
+         * Sets the size of a group's cache of recent entries. Cached entries are sent and applied
+         * without a disk read. Default: 16 MiB.
+         */
         public Builder cacheBytes(int value) {
             cacheBytes = value;
             return this;
         }
 
+        /**
+         * Sets the total size of the entry caches of all groups on a host. Above it, the least
+         * recently used groups evict all entries that are not in flight. Default: 128 MiB.
+         */
         public Builder hostCacheBytes(int value) {
             hostCacheBytes = value;
             return this;
         }
 
+        /**
+         * Sets the limit on a group's pending proposals and reads on this host. Above it, requests
+         * fail with {@link Overloaded}. Default: 64 MiB.
+         */
         public Builder maxPendingBytes(int value) {
             maxPendingBytes = value;
             return this;
         }
 
+        /**
+         * Sets the limit on the pending proposals and reads of all groups on a host. Above it,
+         * groups that exceed their share reject requests; above twice the limit, all groups do.
+         * Entries that cannot be evicted may also exceed {@code hostCacheBytes} by this amount,
+         * after which leaders with entries in flight reject proposals. Default: 128 MiB.
+         */
         public Builder hostPendingBytes(int value) {
             hostPendingBytes = value;
             return this;
         }
 
+        /**
+         * Sets the log bytes applied between automatic snapshots. Use {@link Integer#MAX_VALUE} to
+         * make snapshots as rare as possible. Default: 64 MiB.
+         */
         public Builder snapshotBytes(int value) {
             snapshotBytes = value;
             return this;
         }
 
+        /**
+         * Sets the number of entries applied between automatic snapshots. A snapshot is taken when
+         * either this limit or {@code snapshotBytes} is reached. Default: 0 (no limit).
+         */
         public Builder snapshotEntries(int value) {
             snapshotEntries = value;
             return this;
         }
 
+        /**
+         * Sets the approximate amount of log retained before the latest snapshot. It lets slightly
+         * lagging followers catch up without a snapshot. Default: 16 MiB.
+         */
         public Builder keptLogBytes(int value) {
             keptLogBytes = value;
             return this;
         }
 
+        /**
+         * Sets the chunk size of snapshot transfers. One chunk is in flight at a time. At most 64
+         * MiB. Default: 1 MiB.
+         */
         public Builder snapshotChunkBytes(int value) {
             snapshotChunkBytes = value;
             return this;
         }
 
+        /**
+         * Sets whether a leader may direct a replica to fetch a snapshot from a follower. Default:
+         * {@code false}.
+         */
         public Builder snapshotsFromFollowers(boolean value) {
             snapshotsFromFollowers = value;
             return this;
         }
 
+        /**
+         * Sets the idle time after which a client session expires. It is measured by log
+         * timestamps, and should be well above {@code proposalTimeout}. Open sessions send
+         * keepalives automatically. Default: 10 min.
+         */
         public Builder sessionTimeout(Duration value) {
             sessionTimeout = value;
             return this;
         }
 
+        /** Sets the maximum number of open sessions per group. Default: 10,000. */
         public Builder maxSessions(int value) {
             maxSessions = value;
             return this;
         }
 
+        /**
+         * Sets the maximum number of responses retained per session for deduplication. Responses
+         * are retained while an older command is pending. At the limit, new commands fail with
+         * {@code SESSION_FULL}. Default: 1,000.
+         */
         public Builder maxSessionAnswers(int value) {
             maxSessionAnswers = value;
             return this;
         }
 
+        /**
+         * Sets the number of entries between comparisons of the replicas' state hashes. 0 disables
+         * the comparison. Default: 50,000.
+         */
         public Builder compareStateEvery(int value) {
             compareStateEvery = value;
             return this;
         }
 
+        /**
+         * Sets whether leader leases are enabled for {@code ReadLevel.LEASE}. Followers then
+         * promise not to vote for an election timeout after each heartbeat. Leases rely on {@code
+         * clockDriftPpm}, and are <b>unsafe if a host can be suspended with its monotonic clock
+         * stopped</b>. Default: {@code false}.
+         */
         public Builder leaseReads(boolean value) {
             leaseReads = value;
             return this;
         }
 
+        /**
+         * Sets the monotonic clock drift that leases tolerate, in parts per million. From 0 to
+         * 100,000. Used only with {@code leaseReads}. Default: 500.
+         */
         public Builder clockDriftPpm(int value) {
             clockDriftPpm = value;
             return this;
         }
 
+        /**
+         * Sets the idle time after which a group becomes quiescent. A quiescent group uses no
+         * timers or messages until it is used or its leader's host is suspected to have failed.
+         * Intended for hosts with many groups. Must be zero or at least twice {@code
+         * electionTimeout}. Default: zero (never).
+         */
         public Builder sleepAfter(Duration value) {
             sleepAfter = value;
             return this;
         }
 
+        /**
+         * Sets the preference for this replica as leader, from 0 to 100. A replica below 100
+         * campaigns up to one election timeout later, and transfers leadership to a healthy replica
+         * of higher priority. This option may differ between replicas. Default: 100.
+         */
         public Builder electionPriority(int value) {
             electionPriority = value;
             return this;
         }
 
         /**
-         * @throws IllegalArgumentException when a value is out of its bounds; the message names it
-         *     and says why
+         * Validates and returns the options.
+         *
+         * @throws IllegalArgumentException if a value is out of range or conflicts with another;
+         *     the message names the option
          */
         public RaftOptions build() {
             return new RaftOptions(

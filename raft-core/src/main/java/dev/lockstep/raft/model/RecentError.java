@@ -3,13 +3,13 @@ package dev.lockstep.raft.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that went wrong in a host, kept for whoever looks later.
+ * An error that a host retains for diagnostics.
  *
- * @param atMillis when it was told last, in milliseconds since 1970
- * @param times how often the same was told
- * @param group the first that it befell; null when it befell the host
- * @param code a stable name: that of a {@link Fault.Code}, or {@code SNAPSHOT_FAILED}, {@code
- *     STATES_DIFFER}, {@code LOOP_STALLED}
+ * @param atMillis when it last occurred, in milliseconds since the Unix epoch
+ * @param times how often it has occurred
+ * @param group the first group affected, or {@code null} for a host-wide error
+ * @param code a stable identifier: the name of a {@link Fault.Code}, {@code SNAPSHOT_FAILED},
+ *     {@code STATES_DIFFER} or {@code LOOP_STALLED}
  * @param message what happened and what to do
  */
 public record RecentError(

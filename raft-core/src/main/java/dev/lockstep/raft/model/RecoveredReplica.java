@@ -4,29 +4,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica as its disk holds it.
+ * A replica's durable state, as recovered from storage.
  *
- * @param id its node and incarnation
- * @param founding how its group began; null when it holds none
- * @param hardState term and vote; {@link HardState#INITIAL} when none was ever written
- * @param snapshot the newest snapshot that is whole, at or behind {@code base}; null when there is
- *     none, and then {@code base} is zero, or the state before it is lost ({@link #lacksState})
- * @param base the position just before the first entry that is kept; {@link LogPosition#ZERO} when
- *     all are
- * @param terms the position of the first kept entry of each term, ascending
- * @param lastIndex the index of the last entry; that of {@code base} when none is kept
- * @param lastTimestampMillis at least the timestamp of every entry that is or was in the log
- * @param configurations the entries of kind {@link EntryKind#CONFIGURATION} that are kept,
- *     ascending
- * @param damaged the positions of entries that are in the log and that the disk has damaged,
- *     ascending
- * @param damage what is wrong with them, or with the snapshot that is missing; null when nothing is
- * @param beganAnew why this replica isn't the one that this host had before: too much of that one's
- *     log was lost to know what it had promised. It founds nothing, and comes to its group as a
- *     stranger. Null for any other
- * @param ownState the last entry that is in the state which its state machine keeps durably itself;
- *     {@link LogPosition#ZERO} when nothing is in that. Null when the machine keeps none, so that
- *     it begins at the snapshot
+ * @param id the replica's node and incarnation
+ * @param founding the group's bootstrap record, or {@code null} if none is stored
+ * @param hardState the term and vote; {@link HardState#INITIAL} if never written
+ * @param snapshot the latest intact snapshot, at or after {@code base}. If it is {@code null},
+ *     either {@code base} is zero or the replica {@linkplain #lacksState lacks state}
+ * @param base the position before the first retained entry; {@link LogPosition#ZERO} if the log was
+ *     never compacted
+ * @param terms the position of the first retained entry of each term, in ascending order
+ * @param lastIndex the index of the last entry, or of {@code base} if the log is empty
+ * @param lastTimestampMillis an upper bound on the timestamps of all current and former entries
+ * @param configurations the retained {@link EntryKind#CONFIGURATION} entries, in ascending order
+ * @param damaged the positions of corrupt entries, in ascending order
+ * @param damage describes the corrupt entries or the missing snapshot; {@code null} if there is no
+ *     such problem
+ * @param beganAnew why the replica was reset with a new incarnation, or {@code null} if it was not.
+ *     The previous incarnation's votes or acknowledged entries are lost, so this one never
+ *     bootstraps the group and must be added as a new member
+ * @param ownState the last entry in a durable state machine's store, or {@link LogPosition#ZERO} if
+ *     the store is empty; {@code null} for other state machines, which start from the snapshot
  */
 public record RecoveredReplica(
         ReplicaId id,
@@ -42,7 +40,7 @@ public record RecoveredReplica(
         @Nullable Fault damage,
         @Nullable Fault beganAnew,
         @Nullable LogPosition ownState) {
-    /** One that has lost nothing. */
+    /** Creates the state of an intact replica. */
     public RecoveredReplica(
             ReplicaId id,
             @Nullable Founding founding,
@@ -70,14 +68,14 @@ public record RecoveredReplica(
     }
 
     /**
-     * Whether the snapshot is gone that the log begins behind. Term, vote and positions are whole,
-     * so this is the member that it was, and lacks the state up to {@code base}.
+     * Returns whether the snapshot that precedes the log is lost. The term, vote and log positions
+     * are intact, so the replica remains a member, but it lacks the state up to {@code base}.
      */
     public boolean lacksState() {
         return snapshot == null && base.index() > 0;
     }
 
-    /** The same, with what is known of the state that its state machine keeps itself. */
+    /** Returns a copy with the position of a durable state machine's store. */
     public RecoveredReplica withOwnState(LogPosition position) {
         return new RecoveredReplica(
                 id,
@@ -95,7 +93,7 @@ public record RecoveredReplica(
                 position);
     }
 
-    /** One whose state machine keeps no state of its own. */
+    /** Creates the state of a replica without a durable state machine. */
     public RecoveredReplica(
             ReplicaId id,
             @Nullable Founding founding,
@@ -125,7 +123,7 @@ public record RecoveredReplica(
                 null);
     }
 
-    /** Who belongs to the group as far as this disk says; null where it knows of no group. */
+    /** Returns the latest stored membership, or {@code null} if there is none. */
     public @Nullable Membership membership() {
         long before = snapshot == null ? 0 : snapshot.configurationIndex();
         if (!configurations.isEmpty()) {
@@ -140,7 +138,7 @@ public record RecoveredReplica(
         return founding == null ? null : founding.initial();
     }
 
-    /** The term of an entry of the log, or of the position before its first; -1 elsewhere. */
+    /** Returns the term of a retained entry or of the base, or -1 for any other index. */
     public long termAt(long index) {
         long term = index == base.index() ? base.term() : -1;
         for (LogPosition first : terms) {
@@ -149,7 +147,7 @@ public record RecoveredReplica(
         return term;
     }
 
-    /** A replica that was just made. */
+    /** Returns the state of a newly created replica. */
     public static RecoveredReplica empty(ReplicaId id) {
         return new RecoveredReplica(
                 id, null, HardState.INITIAL, null, LogPosition.ZERO, List.of(), 0, 0, List.of());

@@ -3,23 +3,25 @@ package dev.lockstep.raft.model;
 import java.util.UUID;
 
 /**
- * One group's member on one host. The incarnation is drawn when the replica's files are first made,
- * so a host whose directory was wiped comes back as another replica, which holds none of the votes
- * and entries that the first one promised to keep.
+ * Identifies one group's replica on one host. The incarnation is generated when the replica is
+ * first stored. A host whose directory was wiped therefore returns as a different replica, and is
+ * not trusted to hold the previous one's votes and entries.
  *
- * <p>What kind of replica it is stands in the incarnation, so that it can't change, and nobody can
- * take one kind for the other, whatever a founding, a configuration or an operator says: that of a
- * witness is a UUID of version 8, which is free for such meanings (RFC 9562), that of a full
- * replica is of any other.
+ * <p>The incarnation also encodes the replica's kind, so that no configuration or operator can
+ * confuse the two: a witness has a version 8 (custom, RFC 9562) UUID, and a full replica has any
+ * other version.
  *
  * @param node the host
- * @param incarnation drawn once per group and directory
+ * @param incarnation a random ID, generated once per group and directory
  */
 public record ReplicaId(NodeId node, UUID incarnation) implements Comparable<ReplicaId> {
-    /** The version of the UUIDs that are incarnations of witnesses. */
+    /** The UUID version of a witness's incarnation. */
     public static final int WITNESS_VERSION = 8;
 
-    /** Whether it votes and keeps the positions of the log, but no commands and no state. */
+    /**
+     * Returns whether this is a witness, which votes and stores log positions but no commands or
+     * state.
+     */
     public boolean isWitness() {
         return incarnation.version() == WITNESS_VERSION;
     }

@@ -1,17 +1,24 @@
 package dev.lockstep.raft.model;
 
-/** The part that a replica plays in its group. */
+/** The role of a replica in its group. */
 public enum Role {
     /**
-     * The initial voters have not all confirmed the founding yet; nobody votes, acknowledges or
-     * campaigns.
+     * Waits for all initial voters to confirm the bootstrap. Does not vote, acknowledge entries or
+     * campaign.
      */
     FOUNDING,
+    /**
+     * Accepts entries from a leader, or waits for one. Learners and witnesses also have this role.
+     */
     FOLLOWER,
-    /** Asks whether it would be elected, without a new term (§9.6). */
+    /**
+     * Runs a pre-vote: asks whether it could win an election, without incrementing its term (§9.6).
+     */
     PRE_CANDIDATE,
+    /** Requests votes in a new term. */
     CANDIDATE,
+    /** Appends commands and replicates them to the other members. */
     LEADER,
-    /** Stopped for good by a named {@link Fault}, until it is opened again. */
+    /** Stopped by a {@link Fault} until the group is closed and reopened. */
     HALTED
 }

@@ -1,24 +1,27 @@
 package dev.lockstep.raft.model;
 
 /**
- * A command that takes effect once, however often it is proposed (§6.3): the same session and
- * sequence mean the same command.
+ * A command that takes effect at most once however often it is proposed (§6.3). The session and
+ * sequence number identify it.
  *
- * @param session in which it is proposed
- * @param sequence its number in the session, at least 1; its client uses each for one command
- * @param lowestUnanswered the lowest sequence for whose answer the client still waits, at most
- *     {@code sequence}; answers to lower ones are forgotten, and lower ones never run again
- * @param command what the state machine gets
+ * @param session the session
+ * @param sequence the command's number, at least 1; the client must not reuse it for another
+ *     command
+ * @param lowestUnanswered the lowest sequence number for which the client still awaits a response,
+ *     from 1 to {@code sequence}. Responses to lower numbers are discarded, and those commands can
+ *     no longer run
+ * @param command the payload for the state machine
  */
 public record SessionCommand(
         SessionId session, long sequence, long lowestUnanswered, Payload command) {
     public SessionCommand {
         if (lowestUnanswered < 1 || sequence < lowestUnanswered) {
             throw new IllegalArgumentException(
-                    "the lowest unanswered sequence must be from 1 to the command's own, which is "
+                    "lowestUnanswered ("
+                            + lowestUnanswered
+                            + ") must be between 1 and sequence ("
                             + sequence
-                            + ": "
-                            + lowestUnanswered);
+                            + ")");
         }
     }
 }

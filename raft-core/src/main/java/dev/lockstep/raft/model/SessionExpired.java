@@ -1,13 +1,14 @@
 package dev.lockstep.raft.model;
 
 /**
- * The command's session has ended. This try did not run, but an earlier one, of the same call and
- * of unknown outcome, may have. Open another session; whether to propose the command there is for
- * the application to say, since it may run twice then.
+ * Signals that a command's session ended while the command was being retried. The last attempt had
+ * no effect, but an earlier one may have. Open a new session to continue; proposing the same
+ * command there may apply it twice.
  */
 public final class SessionExpired extends OutcomeUnknown {
     private static final long serialVersionUID = 1;
 
+    /** Creates an exception with a detail message. */
     public SessionExpired(String message) {
         super(message);
     }

@@ -1,21 +1,20 @@
 package dev.lockstep.raft.model;
 
 /**
- * Names a client session (§6.3). The index alone would not do: who recovers a group by hand may use
- * an index again.
+ * Identifies a client session (§6.3). The nonce is needed because manual recovery of a group can
+ * reuse a log index.
  *
- * @param index of the entry that opened the session
- * @param nonce drawn by the client that asked for it
+ * @param index the index of the entry that opened the session, at least 1
+ * @param nonce a random value chosen by the client
  */
 public record SessionId(long index, long nonce) {
     public SessionId {
         if (index < 1) {
-            throw new IllegalArgumentException(
-                    "a session is opened by an entry, so its index is at least 1: " + index);
+            throw new IllegalArgumentException("session index must be at least 1: " + index);
         }
     }
 
-    /** Index and nonce, such as {@code 17-00c0ffee00c0ffee}. */
+    /** Returns the index and nonce, such as {@code 17-00c0ffee00c0ffee}. */
     @Override
     public String toString() {
         return String.format("%d-%016x", index, nonce);

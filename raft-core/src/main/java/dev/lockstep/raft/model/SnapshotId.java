@@ -1,18 +1,22 @@
 package dev.lockstep.raft.model;
 
 /**
- * Names one snapshot file, byte for byte. Two replicas' snapshots of one position may differ in
- * their bytes, so a transfer that goes on at another replica must not mix them.
+ * Identifies the exact contents of a snapshot file. Two replicas' snapshots of the same position
+ * may differ in their bytes, so a transfer that resumes from another replica must not mix them.
  *
- * @param position the last entry whose effects are in it
- * @param bytes the size of the file, at least 1
- * @param checksum CRC-32C of the file, as its end states it
+ * @param position the last entry included in the snapshot
+ * @param bytes the file size, at least 1
+ * @param checksum the file's CRC-32C, as stored in its trailer
  */
 public record SnapshotId(LogPosition position, long bytes, int checksum) {
     public SnapshotId {
         if (position.index() < 1 || bytes < 1) {
             throw new IllegalArgumentException(
-                    "no snapshot stands at " + position + " with " + bytes + " bytes");
+                    "a snapshot needs an index and a size of at least 1: position "
+                            + position
+                            + ", "
+                            + bytes
+                            + " bytes");
         }
     }
 

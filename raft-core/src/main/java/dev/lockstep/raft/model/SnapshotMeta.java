@@ -1,15 +1,15 @@
 package dev.lockstep.raft.model;
 
 /**
- * What a snapshot stands for, beside the application's state (§5.1).
+ * The Raft metadata of a snapshot (§5.1).
  *
- * @param position the last entry whose effects are in it
- * @param configurationIndex the index of the entry that {@code membership} came with; 0 for the
- *     founding's
- * @param membership the newest configuration at or before {@code position}
- * @param timestampMillis at least the timestamp of every entry up to {@code position}
- * @param byReference whether the application's state isn't in it: the replica that took it has that
- *     durably in a store of its own, at {@code position} or later
+ * @param position the last entry included in the snapshot
+ * @param configurationIndex the index of the entry that introduced {@code membership}, or 0 for the
+ *     initial configuration
+ * @param membership the latest configuration at or before {@code position}
+ * @param timestampMillis an upper bound on the timestamps of all entries up to {@code position}
+ * @param byReference whether the application state is omitted because the state machine's own store
+ *     holds it durably, at {@code position} or later
  */
 public record SnapshotMeta(
         LogPosition position,
@@ -22,19 +22,21 @@ public record SnapshotMeta(
                 || configurationIndex < 0
                 || configurationIndex > position.index()) {
             throw new IllegalArgumentException(
-                    "no snapshot stands at "
+                    "invalid snapshot metadata: position "
                             + position
-                            + " with a configuration of index "
+                            + ", configuration index "
                             + configurationIndex);
         }
     }
 
-    /** What it says of the log alone, as a witness takes it. */
+    /**
+     * Returns a copy with {@code byReference} cleared, which describes only the log, for a witness.
+     */
     public SnapshotMeta ofTheLog() {
         return new SnapshotMeta(position, configurationIndex, membership, timestampMillis);
     }
 
-    /** One that holds the application's state. */
+    /** Creates metadata for a snapshot that contains the application state. */
     public SnapshotMeta(
             LogPosition position,
             long configurationIndex,

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.model;
 
 /**
- * An answer of the state machine, and where in the log it was given. Whoever reads on, on whichever
- * replica, at least at this index sees no older state than this answer did.
+ * A state machine response with its log index. A later read with {@code
+ * ReadLevel.sequential(index)} sees a state at least as recent, on any replica.
  *
- * @param index of a command, the index of its entry; of a read, that of the last entry that the
- *     state machine had seen
- * @param answer what the state machine said
+ * @param index for a command, the index of its entry; for a read, the last index applied before the
+ *     query ran
+ * @param answer the state machine's response
  */
 public record Stamped(long index, Payload answer) {}

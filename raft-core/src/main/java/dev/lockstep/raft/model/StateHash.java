@@ -1,27 +1,33 @@
 package dev.lockstep.raft.model;
 
 /**
- * What a replica has made of the log up to an index, in three numbers. Replicas that kept to the
- * protocol have the same.
+ * Hashes of a replica's state at one log index. They are equal on all correct replicas.
  *
- * @param index of the last entry that is in it
- * @param log over index, term and content of every entry up to there
- * @param sessions over the client sessions and their answers
- * @param offered whether the state machine has a hash of its own
- * @param machine the state machine's own hash; 0 when it offers none
+ * @param index the last applied index
+ * @param log the hash of the index, term and contents of every entry up to {@code index}
+ * @param sessions the hash of the client sessions and their retained responses
+ * @param offered whether the state machine provides a hash
+ * @param machine the state machine's hash, or 0 if it provides none
  */
 public record StateHash(long index, long log, long sessions, boolean offered, long machine) {
-    /** What can differ, the deepest first: what lies above it can't be the same then. */
+    /**
+     * A component of the hash, in order of comparison. A difference in one explains differences in
+     * those after it.
+     */
     public enum Part {
+        /** The hash of the applied entries. */
         LOG,
+        /** The hash of the session table. */
         SESSIONS,
+        /** The state machine's own hash. */
         MACHINE;
 
-        /** Whether that replica has such a hash. */
+        /** Returns whether {@code hash} includes this component. */
         public boolean isIn(StateHash hash) {
             return this != MACHINE || hash.offered();
         }
 
+        /** Returns this component of {@code hash}. */
         public long of(StateHash hash) {
             return switch (this) {
                 case LOG -> hash.log();
@@ -33,10 +39,11 @@ public record StateHash(long index, long log, long sessions, boolean offered, lo
 
     public StateHash {
         if (index < 1) {
-            throw new IllegalArgumentException("no entry has index " + index);
+            throw new IllegalArgumentException("index must be at least 1: " + index);
         }
         if (!offered && machine != 0) {
-            throw new IllegalArgumentException("a hash that isn't offered is 0: " + machine);
+            throw new IllegalArgumentException(
+                    "the state machine hash must be 0 if none is offered: " + machine);
         }
     }
 

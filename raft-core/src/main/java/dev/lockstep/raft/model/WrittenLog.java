@@ -3,16 +3,16 @@ package dev.lockstep.raft.model;
 import java.util.List;
 
 /**
- * What a log store has taken of one replica, durable or not.
+ * The state that a log store has accepted for one replica, whether durable or not.
  *
- * @param hardState the last one that was taken
- * @param base the position before the first entry that is kept
- * @param terms the position of the first kept entry of each term, ascending
- * @param lastIndex of the last entry; that of the base where there is none
+ * @param hardState the last accepted hard state
+ * @param base the position before the first retained entry
+ * @param terms the position of the first retained entry of each term, in ascending order
+ * @param lastIndex the index of the last entry, or of {@code base} if the log is empty
  */
 public record WrittenLog(
         HardState hardState, LogPosition base, List<LogPosition> terms, long lastIndex) {
-    /** The term of an entry that is kept, or of the base; -1 elsewhere. */
+    /** Returns the term of a retained entry or of the base, or -1 for any other index. */
     public long termAt(long index) {
         if (index < base.index() || index > lastIndex) {
             return -1;

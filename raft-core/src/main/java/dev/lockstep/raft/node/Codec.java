@@ -4,20 +4,27 @@ import dev.lockstep.raft.model.Payload;
 import java.util.function.Function;
 
 /**
- * Turns values of an application's type into payloads and back. A client and the state machine use
- * the same one for commands, and the same one for answers; what stands in the log is decoded by
- * every later version of the application, too, and in a rolling upgrade by the one before: propose
- * nothing new until every host has the code for it. Any thread may call it.
+ * Converts between an application type and payloads. Clients and the state machine must use the
+ * same codec for commands, and the same codec for responses. Implementations must be thread-safe.
+ *
+ * <p>Commands stay in the log, so every later version of the application must be able to decode
+ * them. During a rolling upgrade the previous version decodes them too: do not propose a new kind
+ * of command until every host supports it.
+ *
+ * @param <T> the application type
  */
 public interface Codec<T> {
+    /** Encodes a value. */
     Payload encode(T value);
 
     /**
-     * @throws RuntimeException when these bytes are no such value
+     * Decodes a payload produced by {@link #encode}.
+     *
+     * @throws RuntimeException if the payload is not a valid encoding
      */
     T decode(Payload payload);
 
-    /** Of two functions, such as {@code Codec.of(Payload::of, Payload::asLong)}. */
+    /** Creates a codec from two functions, as in {@code Codec.of(Payload::of, Payload::asLong)}. */
     static <T> Codec<T> of(Function<T, Payload> encode, Function<Payload, T> decode) {
         return new Codec<>() {
             @Override

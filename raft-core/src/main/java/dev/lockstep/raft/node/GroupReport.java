@@ -4,10 +4,11 @@ import dev.lockstep.raft.model.PeerProgress;
 import java.util.List;
 
 /**
- * A replica at one moment, and what it knows of the others if it leads.
+ * The status of a replica and, if it is the leader, the replication progress of its peers.
  *
- * @param peers every other member, and whoever was just left out and isn't known to know it; empty
- *     where this replica doesn't lead
+ * @param status the status of this replica
+ * @param peers every other member, and removed members that may not yet know of their removal;
+ *     empty unless this replica is the leader
  */
 public record GroupReport(GroupStatus status, List<PeerProgress> peers) {
     public GroupReport {

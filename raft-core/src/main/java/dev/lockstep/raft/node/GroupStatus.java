@@ -7,27 +7,28 @@ import dev.lockstep.raft.model.Role;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica at one moment.
+ * An immutable point-in-time view of a replica.
  *
- * @param node the host it lives on
- * @param role its part
- * @param term the latest term that it has seen
- * @param leader that term's leader, as far as known here
- * @param lastIndex the last entry of its log, durable or not
- * @param commit the last entry that it knows to be committed
- * @param applied the last entry that its state machine has seen
- * @param configuration the one at its log's end; null until it holds the group's founding
- * @param runsOnWitness whether it leads and can commit only with the help of witnesses: too few
- *     full replicas keep up, so what is committed now is on fewer disks than usual, and is lost
- *     with them
- * @param diskFull why this host's disk takes no entries now, while the replica votes and answers;
- *     null while it does. It goes on by itself when there is room
- * @param fault why it halted, or, while it runs, why it isn't the member that the group knows under
- *     its node's name, or why it doesn't found its group yet; null when all is well
- * @param lastFault the latest of those, and of full disks, though it may be over; null when there
- *     was none since this replica was opened
- * @param snapshot the last entry that its newest durable snapshot holds; 0 without one
- * @param backlog what is under way
+ * @param node the replica's host
+ * @param role the replica's role
+ * @param term the latest term that the replica has seen
+ * @param leader the leader of that term, or {@code null} if unknown
+ * @param lastIndex the index of the last log entry, durable or not
+ * @param commit the highest index known to be committed
+ * @param applied the highest index applied to the state machine
+ * @param configuration the latest configuration in the log, or {@code null} until the replica has
+ *     the group's bootstrap record
+ * @param runsOnWitness whether this replica is the leader and needs witnesses to commit, because
+ *     too few full replicas keep up. Commands committed meanwhile are on fewer disks than usual,
+ *     and are lost if those disks are
+ * @param diskFull why this host's disk accepts no entries, or {@code null} if it accepts them. The
+ *     replica still votes and responds, and resumes automatically when space is available
+ * @param fault why the replica halted, is not the member that the group knows under this node ID,
+ *     or is waiting to bootstrap; {@code null} if none of these applies
+ * @param lastFault the most recent {@code fault} or {@code diskFull}, even if resolved; {@code
+ *     null} if there has been none since the replica was opened
+ * @param snapshot the last index in the latest durable snapshot, or 0 if there is none
+ * @param backlog the work in progress
  */
 public record GroupStatus(
         NodeId node,
@@ -45,13 +46,14 @@ public record GroupStatus(
         long snapshot,
         Backlog backlog) {
     /**
-     * What a replica has begun and not ended.
+     * The work that a replica has accepted and not finished.
      *
-     * @param pendingProposals proposals of this host whose outcome isn't known yet
-     * @param pendingBytes of those, and of reads, with what each weighs beside its payload
-     * @param uncommittedBytes appended by this leader and not on a quorum of disks; 0 unless it
-     *     leads
-     * @param unappliedBytes committed since the start and not answered by the state machine
+     * @param pendingProposals the number of proposals made on this host whose outcome is not yet
+     *     known
+     * @param pendingBytes the size of pending proposals and reads, including per-request overhead
+     * @param uncommittedBytes bytes appended by this leader and not yet durable on a quorum; 0 on
+     *     other replicas
+     * @param unappliedBytes bytes committed since the replica was opened and not yet applied
      */
     public record Backlog(
             int pendingProposals, long pendingBytes, long uncommittedBytes, long unappliedBytes) {}

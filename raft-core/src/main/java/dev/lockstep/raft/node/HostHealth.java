@@ -4,15 +4,16 @@ import dev.lockstep.raft.runtime.HostInsight;
 import java.util.List;
 
 /**
- * How a host is, as two questions that must not be mixed up.
+ * The result of a host's liveness and readiness checks.
  *
- * @param notLive why the process should be restarted; empty when it shouldn't. Only what a restart
- *     may mend is here: the event loop, or the loop that ends futures, is blocked, or the host has
- *     been closed. A cluster without a majority is no reason, and neither is a disk that hangs
- * @param notReady why it should be sent no work now; empty when it may be. A group knows no leader,
- *     has a fault or much to apply, or its state machine is stuck; a loop is blocked that all need;
- *     the disk has failed; the host is closing, which it must live to do. A full disk is none: this
- *     host still forwards proposals to a leader with room
+ * @param notLive the reasons to restart the process; empty if there are none. Only problems that a
+ *     restart can fix count: a core loop or the completion loop is blocked, or the host is closed.
+ *     A lost quorum or a hung disk does not count
+ * @param notReady the reasons not to send requests to this host; empty if there are none. A host is
+ *     not ready if a group has no known leader, a fault, a large apply backlog or a stalled state
+ *     machine; if a shared loop is blocked; if the disk has failed; or while the host is closing
+ *     (it stays live so that it can finish). A full disk does not count, because the host still
+ *     forwards proposals to a leader that has space
  */
 public record HostHealth(List<String> notLive, List<String> notReady) {
     public HostHealth {
@@ -24,10 +25,12 @@ public record HostHealth(List<String> notLive, List<String> notReady) {
         return new HostHealth(verdict.notLive(), verdict.notReady());
     }
 
+    /** Returns whether the process should keep running. Suitable for a liveness probe. */
     public boolean isLive() {
         return notLive.isEmpty();
     }
 
+    /** Returns whether the host should receive requests. Suitable for a readiness probe. */
     public boolean isReady() {
         return notReady.isEmpty();
     }

@@ -13,19 +13,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host at one moment, more or less: its parts are read one after the other.
+ * An immutable view of a host. Its components are sampled one after another, not atomically.
  *
- * @param identity who it is, in this boot
- * @param groups how many are open or being opened
- * @param led how many of them it leads
- * @param stopped how many of them have stopped for good, or couldn't be opened
- * @param connectedPeers to whom messages can be sent
- * @param mailboxDepth tasks that wait for the event loop
- * @param logQueueDepth writes that are not known to be durable
- * @param oldestUnsynced for how long the oldest of them has waited; zero when there is none
- * @param disk what can be written to the log
- * @param diskFault why nothing, or no entries, can be; null while they can
- * @param lastErrors the latest last, a few of them
+ * @param identity the host's identity in this boot
+ * @param groups the number of groups that are open or opening
+ * @param led the number of those groups that this host leads
+ * @param stopped the number of those groups that have halted or failed to open
+ * @param connectedPeers the nodes to which messages can be sent
+ * @param mailboxDepth the number of tasks waiting for a core loop
+ * @param logQueueDepth the number of writes not yet known to be durable
+ * @param oldestUnsynced the age of the oldest such write, or zero if there is none
+ * @param disk which writes the log accepts
+ * @param diskFault why the disk is full or has failed, or {@code null} if it accepts entries
+ * @param lastErrors the most recent errors, oldest first
  */
 public record HostStatus(
         HostIdentity identity,
@@ -39,15 +39,21 @@ public record HostStatus(
         Disk disk,
         @Nullable Fault diskFault,
         List<RecentError> lastErrors) {
-    /** What can be written to the log. */
+    /** The state of the log's disk. */
     public enum Disk {
-        /** Everything. */
+        /** The log accepts all writes. */
         WRITABLE,
-        /** Everything, but new proposals are refused until groups were compacted. */
+        /**
+         * The log is at its size limit. Writes succeed, but new proposals are rejected until groups
+         * have been compacted.
+         */
         AT_BOUND,
-        /** Votes and terms, no entries; it goes on by itself when there is room. */
+        /**
+         * The disk is full. The log accepts terms and votes but no entries, and resumes
+         * automatically when space is available.
+         */
         FULL,
-        /** Nothing any more, in this process. */
+        /** The disk has failed. The log accepts nothing until the host is restarted. */
         FAILED
     }
 

@@ -15,7 +15,7 @@ import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A group that is open on this host. */
+/** Adapts the runtime's handle of an open group to the public API. */
 final class OpenGroup implements RaftGroup {
     private final GroupHandle handle;
     private final NodeId node;
@@ -46,8 +46,8 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
-    public CompletableFuture<Payload> read(Payload question, ReadLevel level) {
-        return handle.read(question, level);
+    public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
+        return handle.read(query, level);
     }
 
     @Override
@@ -56,8 +56,8 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
-    public CompletableFuture<Stamped> readStamped(Payload question, ReadLevel level) {
-        return handle.readStamped(question, level);
+    public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
+        return handle.readStamped(query, level);
     }
 
     @Override

@@ -5,7 +5,7 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.runtime.SessionHandle;
 import java.util.concurrent.CompletableFuture;
 
-/** A session that was opened by this host. */
+/** Adapts the runtime's handle of a session to the public API. */
 record OpenSession(SessionHandle handle) implements RaftSession {
     @Override
     public SessionId id() {

@@ -14,201 +14,243 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group, seen from the replica on this host. Every method may be called by any thread and
- * returns at once. Every future ends, at the latest at the proposal timeout; a failed one holds a
- * {@link dev.lockstep.raft.model.RaftException} and nothing else: {@link NotDone} (nothing
- * happened, trying again is safe) or {@link OutcomeUnknown} (the command may have taken effect).
- * Only what {@link #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot}
- * wait for has no deadline, and ends with this replica at the latest; {@link #stopped} waits for
- * that end; and {@link #transferLeadership} has two election timeouts. What this replica's state
- * machine answers completes on the thread that runs it, everything else, forwarded commands too, on
- * another thread of the host, unless that was given an executor: what depends on them must not
- * block there. A {@code join} or {@code get} on a thread that the future needs fails at once, with
- * an {@link IllegalStateException} as the cause; the call itself may still take effect. See {@link
- * RaftHost.Builder#callbacks}.
+ * A Raft group, accessed through its replica on this host. All methods are thread-safe and return
+ * without blocking.
+ *
+ * <h2>Failures</h2>
+ *
+ * <p>A future fails only with a {@link dev.lockstep.raft.model.RaftException}: either {@link
+ * NotDone} (the call had no effect and is safe to retry) or {@link OutcomeUnknown} (it may have
+ * taken effect).
+ *
+ * <h2>Timeouts</h2>
+ *
+ * <p>Every future completes or fails within {@code proposalTimeout}, with these exceptions. {@link
+ * #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot} have no timeout,
+ * but fail when the replica closes or halts. {@link #stopped} waits until the replica has closed.
+ * {@link #transferLeadership} takes up to two election timeouts.
+ *
+ * <h2>Callbacks</h2>
+ *
+ * <p>Unless the host has a {@linkplain RaftHost.Builder#callbacks callback executor}, responses of
+ * the local state machine complete on its apply thread. All other futures, including those of
+ * forwarded proposals, complete on another host thread. Dependent stages must not block these
+ * threads. Calling {@code join} or {@code get} on a thread that the future needs fails immediately,
+ * with an {@link IllegalStateException} as the cause; the request itself may still take effect.
  */
 public interface RaftGroup extends AutoCloseable {
+    /** Returns the group's ID. */
     GroupId id();
 
     /**
-     * Replicates a command. On a follower it is forwarded to the leader; without a leader it waits
-     * for one.
+     * Replicates a command and applies it to the state machine. A follower forwards the command to
+     * the leader. If no leader is known, the command waits for one.
      *
-     * @param command at most {@code maxPayloadBytes}
-     * @return the state machine's answer, once the command is durable on a majority and applied
+     * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain
+     * #openSession session} for deduplicated retries.
+     *
+     * @param command the command, at most {@code maxPayloadBytes} long
+     * @return a future that completes with the state machine's response once the command is durable
+     *     on a majority and applied, or fails with {@link NotDone} or {@link OutcomeUnknown}
      */
     CompletableFuture<Payload> propose(Payload command);
 
     /**
-     * The same group for an application's own types.
+     * Returns a view of this group that uses application types instead of payloads.
      *
-     * @param commands of what is proposed and asked
-     * @param answers of what the state machine answers
+     * @param commands the codec for commands and queries
+     * @param responses the codec for the state machine's responses
      */
-    default <C, A> TypedGroup<C, A> typed(Codec<C> commands, Codec<A> answers) {
-        return new TypedGroup<>(this, commands, answers);
+    default <C, A> TypedGroup<C, A> typed(Codec<C> commands, Codec<A> responses) {
+        return new TypedGroup<>(this, commands, responses);
     }
 
     /**
-     * Opens a session, in which a command takes effect once though it is sent again and again.
+     * Opens a client session, in which retried commands are deduplicated.
      *
-     * @return fails with {@link NotDone}, reason {@code TOO_MANY_SESSIONS}, when the group has
-     *     {@code maxSessions}
+     * @return a future that completes with the session, or fails with {@link NotDone} ({@code
+     *     TOO_MANY_SESSIONS}) if the group already has {@code maxSessions}
      */
     CompletableFuture<RaftSession> openSession();
 
     /**
-     * Replicates a command of a session that may have been opened elsewhere: for clients that
-     * number their commands themselves and go on through another host when one fails. The same
-     * session and sequence are the same command: whichever of its tries is applied first takes
-     * effect, the others get its answer.
+     * Replicates a session command whose sequence number is chosen by the caller. The session may
+     * have been opened on any host, so a client can retry through another host after a failure.
      *
-     * @return the state machine's answer, to this try or an earlier one. {@link NotDone} speaks of
-     *     this call alone; with reason {@code SESSION_EXPIRED} the session has ended, so this call
-     *     did nothing, but an earlier one may have
+     * <p>Attempts with the same session and sequence number are one command. The first to be
+     * applied takes effect, and the others receive its response.
+     *
+     * @param command the command with its session and sequence number
+     * @return a future that completes with the state machine's response to this attempt or an
+     *     earlier one. {@link NotDone} describes this call only: an earlier call may have taken
+     *     effect, even if the reason is {@code SESSION_EXPIRED}
      */
     CompletableFuture<Payload> proposeOnce(SessionCommand command);
 
     /**
-     * Asks this replica's state machine, without writing to the log. The read is linearizable: the
-     * answer holds every command that was acknowledged anywhere before this call.
+     * Performs a linearizable read on this replica's state machine, without writing to the log. The
+     * response reflects every command acknowledged on any host before this call.
      *
-     * @return as {@link #read(Payload, ReadLevel)}
+     * @param query the query to pass to the state machine
+     * @return a future that completes with the response, or fails with {@link NotDone}
      */
-    default CompletableFuture<Payload> read(Payload question) {
-        return read(question, ReadLevel.LINEARIZABLE);
+    default CompletableFuture<Payload> read(Payload query) {
+        return read(query, ReadLevel.LINEARIZABLE);
     }
 
     /**
-     * Asks this replica's state machine, without writing to the log.
+     * Queries this replica's state machine at the given consistency level, without writing to the
+     * log.
      *
-     * @param level how new the answer must be
-     * @return its answer; fails with {@link NotDone} only
+     * @param query the query to pass to the state machine
+     * @param level how fresh the response must be
+     * @return a future that completes with the response, or fails with {@link NotDone}
      */
-    CompletableFuture<Payload> read(Payload question, ReadLevel level);
+    CompletableFuture<Payload> read(Payload query, ReadLevel level);
 
     /**
-     * As {@link #propose}, and tells the command's place in the log, for a later read at least
-     * there.
+     * Replicates a command like {@link #propose}, and also returns its log index. Pass the index to
+     * {@link ReadLevel#sequential} to read your own write on any replica.
      */
     CompletableFuture<Stamped> proposeStamped(Payload command);
 
-    /** As {@link #read(Payload, ReadLevel)}, and tells how far in the log the answer reaches. */
-    CompletableFuture<Stamped> readStamped(Payload question, ReadLevel level);
+    /**
+     * Reads like {@link #read(Payload, ReadLevel)}, and also returns the last log index that the
+     * response reflects.
+     */
+    CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level);
 
     /**
-     * What this replica knew at the end of the last batch that touched it. Costs no more than to
-     * read some fields, and waits for nothing.
+     * Returns this replica's status as of the last batch of events that it processed. This method
+     * only reads a few fields, so it is cheap to poll.
      */
     GroupStatus status();
 
     /**
-     * What this replica knows now, and, if it leads, how far each other one is. That belongs to the
-     * host's event loop and would cost too much to be published after each batch of thousands of
-     * groups, so it is put together when it is asked for, there. So this takes a turn of the loop,
-     * and {@link #status} doesn't.
+     * Returns this replica's current status and, on a leader, the progress of each peer. Unlike
+     * {@link #status}, the report is built on demand by the core loop, because publishing it after
+     * every batch would be too expensive with thousands of groups.
      *
-     * @return fails with {@link NotDone} when the replica is closed or couldn't be opened; until it
-     *     is open it waits
+     * @return a future that completes with the report once the replica is open, or fails with
+     *     {@link NotDone} if the replica is closed or failed to open
      */
     CompletableFuture<GroupReport> report();
 
     /**
-     * On how many disks beside the leader's a command is. One that was acknowledged is on those of
-     * a majority; this is for who wants it on more. Any replica may be asked; the leader answers.
+     * Returns the number of members, excluding the leader and witnesses, known to have persisted
+     * the log up to an index. An acknowledged command is already on a majority; use this method if
+     * you need more copies. It can be called on any replica, which asks the leader.
      *
-     * @param index of a command, as {@link #proposeStamped} tells it
-     * @return the number of other members, witnesses aside, that are known to hold the log up to
-     *     there: a new leader knows of few at first. Fails with {@link NotDone} when no leader
-     *     answers
+     * @param index a command's index, as returned by {@link #proposeStamped}
+     * @return a future that completes with the count, which a new leader may underestimate at
+     *     first, or fails with {@link NotDone} if no leader responds
      */
     CompletableFuture<Integer> copies(long index);
 
-    /** Completes with the leader once this replica knows one; at once when it does already. */
+    /**
+     * Returns a future that completes with the leader as soon as this replica knows one. It has no
+     * timeout, and fails with {@link NotDone} if the replica closes or halts.
+     */
     CompletableFuture<NodeId> awaitLeader();
 
     /**
-     * Completes once this replica may serve: it is open, a majority has confirmed the leader that
-     * it knows, and its state machine has seen everything that was acknowledged before this call.
-     * So even {@link ReadLevel#LOCAL} reads answer with that. A witness, which has no state, is
-     * ready when it knows a leader.
+     * Returns a future that completes when this replica is ready to serve: it is open, a majority
+     * has confirmed its leader, and it has applied every command acknowledged before this call.
+     * From then on, even {@link ReadLevel#LOCAL} reads reflect those commands. A witness has no
+     * state and is ready once it knows a leader.
      *
-     * @return the last index that it has applied
+     * @return a future, without a timeout, that completes with the applied index, or fails with
+     *     {@link NotDone} if the replica closes or halts
      */
     CompletableFuture<Long> awaitReady();
 
     /**
-     * Hands leadership over from this replica to another voter. Meanwhile proposals wait; a voter
-     * that doesn't take over within an election timeout leaves everything as it was.
+     * Transfers leadership from this replica to another voter. Proposals are queued during the
+     * transfer. If the target does not take over within an election timeout, this replica continues
+     * as leader.
      *
-     * @param target the voter; null for the one that holds most of the log
-     * @return completes with the next leader; fails with {@link NotDone} when this replica doesn't
-     *     lead, or the target isn't a voter that was heard lately, or didn't catch up in time; and
-     *     with {@link OutcomeUnknown} when it was asked to take over and wasn't seen to in time
+     * @param target the new leader, or {@code null} to choose the most up-to-date voter
+     * @return a future that completes with the new leader. It fails with {@link NotDone} if this
+     *     replica is not the leader, or if the target is not a recently active voter or does not
+     *     catch up in time. It fails with {@link OutcomeUnknown} if the target was asked to
+     *     campaign but was not seen to win in time
      */
     CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target);
 
-    /** Who belongs to the group, as far as this replica's log says; null until it is founded. */
+    /**
+     * Returns the latest configuration in this replica's log, which may be uncommitted, or {@code
+     * null} before the group is bootstrapped.
+     */
     default @Nullable Configuration members() {
         return status().configuration();
     }
 
     /**
-     * Changes who belongs to the group (dissertation chapter 4): all steps of the change, or none.
-     * Any replica may be asked, also one that is no member yet; the leader makes the change. A node
-     * that joins needs its host up, with this group open and hosts of the group among its peers,
-     * which needn't know it before; until it is heard, or another change is done, this waits. A
-     * learner that was added as a voter becomes one by itself when it has caught up, which may be
-     * long after this has completed: {@link #awaitVoter} tells.
+     * Changes the group's membership atomically (chapter 4 of the Raft dissertation). This method
+     * can be called on any replica, including one that is not yet a member; the leader makes the
+     * change.
      *
-     * @return completes with the configuration that the change led to, once that is committed;
-     *     fails with {@link NotDone} when the change was refused, which the message gives the
-     *     reason of: no leader could be reached, the change is unsafe or changes nothing, the
-     *     configuration isn't the expected one, or what it waited for didn't come; fails with
-     *     {@link OutcomeUnknown} when the change was begun and its end isn't known
+     * <p>A node being added must be running, have this group open, and list hosts of the group
+     * among its peers. Those hosts need not list the new node. The change waits until the new node
+     * is reachable and any earlier change has finished.
+     *
+     * <p>A node added as a voter starts as a learner and is promoted automatically when it has
+     * caught up, possibly long after the future completes. Use {@link #awaitVoter} to wait for the
+     * promotion.
+     *
+     * @param change the steps to apply
+     * @return a future that completes with the resulting configuration once it is committed. It
+     *     fails with {@link NotDone} if no leader is reachable, the change is unsafe or changes
+     *     nothing, the configuration is not the expected one, or the wait times out; the message
+     *     says which. It fails with {@link OutcomeUnknown} if the change was started and its result
+     *     is unknown
      */
     CompletableFuture<Configuration> changeMembers(MembershipChange change);
 
     /**
-     * Completes once a node is a voter. Whoever adds one to take another's place waits for this
-     * before the other is removed or stopped: until it has caught up, a new node is a learner, and
-     * counts for no majority.
+     * Returns a future that completes when a node is a voter. When replacing a node, wait for this
+     * before you remove or stop the old one: until the new node has caught up, it is a learner and
+     * does not count towards a quorum.
      *
-     * @return completes with the configuration in which the node votes, once this replica knows
-     *     that to be committed, or at once; after a change that was asked for here, only with what
-     *     that led to, or later ones. Fails with {@link NotDone} when this replica ends. It has no
-     *     deadline
+     * <p>After a {@link #changeMembers} call on this replica, only the resulting configuration and
+     * later ones are considered.
+     *
+     * @param node the node to wait for
+     * @return a future, without a timeout, that completes as soon as this replica knows of a
+     *     committed configuration in which the node votes, or fails with {@link NotDone} if the
+     *     replica closes or halts
      */
     CompletableFuture<Configuration> awaitVoter(NodeId node);
 
     /**
-     * Takes a snapshot of this replica's state and cuts its log, as happens by itself after {@code
-     * snapshotBytes} of log. On this replica only.
+     * Takes a snapshot of this replica's state and compacts its log. Other replicas are unaffected.
+     * Snapshots are also taken automatically after every {@code snapshotBytes} of log.
      *
-     * @return completes, once it is durable, with the index up to which it holds everything: what
-     *     was applied here by now, or more; fails with {@link NotDone}. It has no deadline
+     * @return a future, without a timeout, that completes with the snapshot's last index once it is
+     *     durable, or fails with {@link NotDone}. The snapshot includes at least everything applied
+     *     here before this call
      */
     CompletableFuture<Long> snapshot();
 
     /**
-     * Begins to close this replica, and returns at once: wait for {@link #stopped} before you close
-     * what the state machine uses. It takes no more calls. One that leads hands leadership over
-     * first. What was accepted goes on until it ends, unless nobody leads; what waits then ends as
-     * not done or unknown. What this replica has promised stays durable.
+     * Starts closing this replica and returns immediately. Wait for {@link #stopped} before you
+     * release resources that the state machine uses.
+     *
+     * <p>New calls are rejected, and a leader transfers leadership first. Accepted requests run to
+     * completion unless there is no leader, in which case they fail with {@link NotDone} or {@link
+     * OutcomeUnknown}. The replica's votes and acknowledged entries remain durable.
      */
     @Override
     void close();
 
     /**
-     * Completes once the group has been closed here, by {@link #close} or with its host, and
-     * nothing of this host calls its state machine any more, nor writes a snapshot of it. Then the
-     * application may close a database that the state machine keeps, and the group may be opened
-     * again.
+     * Returns a future that completes when this replica has been closed, by {@link #close} or with
+     * its host, and the host no longer calls its state machine or writes its snapshots. The
+     * application can then close the state machine's database or reopen the group. A replica that
+     * has halted or failed to open must also be closed before the future completes.
      *
-     * @return completes at the end, however long that takes; also for a replica that has stopped by
-     *     itself or couldn't be opened, which has to be closed, too. Fails with {@link
-     *     OutcomeUnknown} when the host is closed and the state machine hangs, so that it may still
-     *     be at work
+     * @return a future without a timeout. It fails with {@link OutcomeUnknown} if the host is
+     *     closed while the state machine is hung and may still be running
      */
     CompletableFuture<Void> stopped();
 }

@@ -41,11 +41,13 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's part in a cluster: a transport, a log and the replicas of any number of groups.
- * Made by {@link #builder}; every method may be called by any thread.
+ * One node of a cluster: a transport, a log, and the local replicas of any number of Raft groups.
+ * Create a host with {@link #builder}, then {@link #open(String, StateMachine) open} its groups.
+ *
+ * <p>This class is thread-safe.
  */
 public final class RaftHost implements AutoCloseable {
-    private static final long MOST_UNAPPLIED = 10_000;
+    private static final long DEFAULT_MAX_UNAPPLIED = 10_000;
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final HostRuntime runtime;
@@ -54,23 +56,24 @@ public final class RaftHost implements AutoCloseable {
         this.runtime = runtime;
     }
 
+    /** Returns a new builder. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Who this host is, in this boot. */
+    /** Returns this host's identity in the current boot. */
     public HostIdentity identity() {
         return runtime.identity();
     }
 
-    /** What is open on this host, or being opened, in no order. */
+    /** Returns the groups that are open or opening on this host, in no particular order. */
     public List<RaftGroup> groups() {
         List<RaftGroup> open = new ArrayList<>();
         runtime.insight().groups().forEach(handle -> open.add(groupOf(handle)));
         return open;
     }
 
-    /** The group of that name, if it is open on this host, or being opened; else null. */
+    /** Returns the named group, or {@code null} if it is not open or opening on this host. */
     public @Nullable RaftGroup group(String name) {
         GroupHandle handle = runtime.groups().group(GroupId.of(name));
         return handle == null ? null : groupOf(handle);
@@ -80,183 +83,195 @@ public final class RaftHost implements AutoCloseable {
         return new OpenGroup(handle, runtime.identity());
     }
 
-    /** What this host does right now. Waits for nothing; it looks at every group. */
+    /** Returns this host's current status. Does not block, but visits every group. */
     public HostStatus status() {
         return HostStatus.of(runtime.identity(), runtime.insight());
     }
 
-    /**
-     * Whether this host lives, and whether it should be sent work; the same as {@link
-     * #health(long)} with 10,000 entries.
-     */
+    /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */
     public HostHealth health() {
-        return health(MOST_UNAPPLIED);
+        return health(DEFAULT_MAX_UNAPPLIED);
     }
 
     /**
-     * Whether this host lives, and whether it should be sent work. Waits for nothing. It is ready
-     * when all its groups are, which is what a rolling restart has to wait for; so, too, while it
-     * has none: answer probes once they are open.
+     * Checks liveness and readiness without blocking. The host is ready when all of its groups are,
+     * which is the condition that a rolling restart must wait for. A host without groups is also
+     * ready, so open the groups before you serve probes.
      *
-     * @param mostUnapplied a replica that has more committed entries to apply isn't ready
+     * @param maxUnapplied the most committed but unapplied entries that a ready replica may have
      */
-    public HostHealth health(long mostUnapplied) {
-        return health(mostUnapplied, group -> true);
+    public HostHealth health(long maxUnapplied) {
+        return health(maxUnapplied, group -> true);
     }
 
     /**
-     * The same as far as some groups go. A load balancer that asked for all would take every host
-     * out of service when a single group has stopped, as one whose state machine throws does on all
-     * hosts.
+     * Checks liveness, and the readiness of selected groups only. Use this method for load
+     * balancers: a group whose state machine throws halts on every host, so requiring all groups
+     * would take every host out of service.
      *
-     * @param needed tells by its name whether a group must be ready
+     * @param maxUnapplied the most committed but unapplied entries that a ready replica may have
+     * @param required tests, by group name, whether a group must be ready
      */
-    public HostHealth health(long mostUnapplied, Predicate<String> needed) {
+    public HostHealth health(long maxUnapplied, Predicate<String> required) {
         return HostHealth.of(
-                runtime.insight().health(mostUnapplied, group -> needed.test(group.name())));
+                runtime.insight().health(maxUnapplied, group -> required.test(group.name())));
     }
 
     /**
-     * Opens this host's replica of a group. At its first opening anywhere the group is founded by
-     * all peers of this host, so it waits for all of them; later it runs whenever a majority does.
-     * All hosts that open a new group by this method must have the same peers; where they don't,
-     * name the founders.
+     * Opens this host's replica of a group. A new group is bootstrapped with all of this host's
+     * peers as its initial voters, and waits until all of them have opened it. After that, it needs
+     * only a majority. All hosts must have the same peers; if they do not, use {@link #open(String,
+     * List, StateMachine)}.
      *
-     * <p>On a host that comes to the group later use {@link #join}. Opened by this method its
-     * replica gets no log and hears of no leader, for which {@link RaftGroup#awaitLeader} waits,
-     * until {@link RaftGroup#changeMembers} adds it.
+     * <p>To add a host to an existing group, use {@link #join}. If such a host uses this method
+     * instead, its replica receives no entries and learns of no leader until {@link
+     * RaftGroup#changeMembers} adds it.
      *
-     * @param group the same name on every host
-     * @param machine this replica's own, in its initial state; every command of the log is applied
-     *     to it. A {@link dev.lockstep.raft.spi.DurableStateMachine} goes on where its store ends
-     * @return at once; what is asked of it waits until the replica is recovered
-     * @throws IllegalStateException when the group is open here already, or was closed and hasn't
-     *     ended yet, which {@link RaftGroup#stopped} tells; or this host is closed
+     * @param group the group's name, the same on every host
+     * @param machine a state machine in its initial state, used by this replica only. Its state is
+     *     rebuilt from the latest snapshot and the log; a {@link
+     *     dev.lockstep.raft.spi.DurableStateMachine} resumes from its own store
+     * @return the group, immediately; requests wait until the replica has recovered
+     * @throws IllegalStateException if the group is already open, is still closing (see {@link
+     *     RaftGroup#stopped}), or this host is closed
      */
     public RaftGroup open(String group, StateMachine machine) {
         return groupOf(runtime.groups().open(GroupId.of(group), machine));
     }
 
     /**
-     * Opens this host's replica of a group that not all peers found, or whose founders this host
-     * isn't one of. On a host that is no founder it has no vote, no log and no leader until {@link
-     * RaftGroup#changeMembers} makes it a member, which {@link #join} does by itself.
+     * Opens this host's replica of a group with an explicit list of initial voters. If this host is
+     * not among them, its replica has no vote, log or leader until {@link RaftGroup#changeMembers}
+     * adds it. {@link #join} requests that automatically.
      *
-     * <p>The group is founded once all founders are there, and all other peers have said that they
-     * hold nothing of it: it might live on, though its founders have lost their directories. So a
-     * peer that isn't there yet holds up a sole founder until it comes, and several for about two
-     * election timeouts; one that this host isn't told of isn't asked. Where others have joined a
-     * group that one node founded alone, name them among that one's peers, or have it use {@link
-     * #join} from then on.
+     * <p>The group is bootstrapped once all initial voters are present and all other peers have
+     * confirmed that they hold no data for it, because the group could still exist after its
+     * initial voters lost their directories. An unreachable peer delays a sole initial voter until
+     * that peer responds, and several initial voters for about two election timeouts.
      *
-     * @param founders the nodes that found the group, the same on each of them; on a host that
-     *     comes later, nodes to learn of the group from. All are among the peers
-     * @throws IllegalArgumentException when a founder isn't among the peers, or there is none
-     * @throws IllegalStateException when the group is open here already, or this host is closed
+     * <p>Only listed peers are asked. After other nodes have joined a group that one node
+     * bootstrapped alone, add them to that node's peers or switch that node to {@link #join}.
+     *
+     * @param group the group's name, the same on every host
+     * @param initialVoters the nodes that bootstrap the group, the same on each of them; on a host
+     *     added later, the nodes from which to learn about the group
+     * @param machine a state machine in its initial state, used by this replica only
+     * @return the group, immediately
+     * @throws IllegalArgumentException if {@code initialVoters} is empty or contains a node that is
+     *     not a peer
+     * @throws IllegalStateException if the group is already open or this host is closed
      */
-    public RaftGroup open(String group, List<NodeId> founders, StateMachine machine) {
-        return groupOf(runtime.groups().open(GroupId.of(group), founders, machine));
+    public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {
+        return groupOf(runtime.groups().open(GroupId.of(group), initialVoters, machine));
     }
 
     /**
-     * Opens this host's replica of a group that others have founded, and has it become a voter: all
-     * that a new host does, which begins with an empty directory. It follows first, and votes once
-     * it has caught up, which {@link RaftGroup#awaitVoter} waits for. At later starts the same call
-     * does no more than open the replica.
+     * Opens this host's replica of an existing group and asks to become a voter. This is the only
+     * call that a new host with an empty directory needs. The replica starts as a learner and is
+     * promoted when it has caught up; see {@link RaftGroup#awaitVoter}. On later starts, the same
+     * call simply opens the replica.
      *
-     * <p>It never founds a group, and never takes the place of a member: a node whose directory was
-     * lost is replaced by {@link RaftGroup#changeMembers}. A node that was removed joins again by
-     * this call.
+     * <p>This method never bootstraps a group and never replaces a member: use {@link
+     * RaftGroup#changeMembers} to replace a node that lost its directory. A removed node that calls
+     * this method joins again.
      *
-     * @return at once; what is asked of it waits until the replica has heard of a leader
-     * @throws IllegalArgumentException when this host has no other peers
-     * @throws IllegalStateException when the group is open here already, or this host is closed
+     * @param group the group's name
+     * @param machine a state machine in its initial state, used by this replica only
+     * @return the group, immediately; requests wait until the replica knows a leader
+     * @throws IllegalArgumentException if this host has no other peers
+     * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup join(String group, StateMachine machine) {
         return groupOf(runtime.groups().join(GroupId.of(group), machine));
     }
 
     /**
-     * Opens this host's replica of a group as a witness: it votes and keeps the positions of the
-     * log, but no commands and no state, so it needs little room, and no state machine. It never
-     * leads. Proposals are forwarded as on any follower; reads fail with reason {@code WITNESS}. A
-     * replica is a witness or not from its first opening on.
+     * Opens this host's replica of a group as a witness. A witness votes and stores log positions,
+     * but no commands or state, so it needs little disk space and no state machine. It never
+     * becomes leader. It forwards proposals like any follower; reads fail with reason {@code
+     * WITNESS}. Whether a replica is a witness is fixed when it is first opened.
      *
-     * @throws IllegalStateException when the group is open here already, or this host is closed
+     * @param group the group's name, the same on every host
+     * @return the group, immediately
+     * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup openWitness(String group) {
         return groupOf(runtime.groups().openWitness(GroupId.of(group)));
     }
 
     /**
-     * Opens a witness of a group that not all peers found, or whose founders this host isn't one
-     * of.
+     * Opens a {@linkplain #openWitness(String) witness} of a group with an explicit list of initial
+     * voters.
      *
-     * @param founders as in {@link #open(String, List, StateMachine)}; fewer of them may be
-     *     witnesses than not
-     * @throws IllegalArgumentException when a founder isn't among the peers, or there is none
-     * @throws IllegalStateException when the group is open here already, or this host is closed
+     * @param group the group's name, the same on every host
+     * @param initialVoters as for {@link #open(String, List, StateMachine)}; fewer than half may be
+     *     witnesses
+     * @return the group, immediately
+     * @throws IllegalArgumentException if {@code initialVoters} is empty or contains a node that is
+     *     not a peer
+     * @throws IllegalStateException if the group is already open or this host is closed
      */
-    public RaftGroup openWitness(String group, List<NodeId> founders) {
-        return groupOf(runtime.groups().openWitness(GroupId.of(group), founders));
+    public RaftGroup openWitness(String group, List<NodeId> initialVoters) {
+        return groupOf(runtime.groups().openWitness(GroupId.of(group), initialVoters));
     }
 
     /**
-     * Hands over leaderships until this host leads no more than its even share: after a rolling
-     * restart the last host leads nothing, and the others too much. They go to voters that lead
-     * less, keep up with the group, are in good health and have the same {@code electionPriority};
-     * a group whose members are being changed stays where it is. A few dozen change their leaders
-     * at a time, each as by {@link RaftGroup#transferLeadership}.
+     * Transfers leaderships until this host leads no more than its even share of groups. This is
+     * useful after a rolling restart, which leaves the last host leading nothing.
      *
-     * <p>Call it on every host, at once or one after the other, and again as often as you like.
-     * Hosts needn't agree: each that votes in a group knows who leads it, so all voters of the same
-     * groups come to the same shares, and to the same pairs of who gives and who takes. Where the
-     * numbers are even nothing moves.
+     * <p>Targets are healthy, up-to-date voters that lead fewer groups and have the same {@code
+     * electionPriority}. Groups with a membership change in progress are skipped. A few dozen
+     * {@linkplain RaftGroup#transferLeadership transfers} run at a time.
      *
-     * @return completes when it is done, half an election timeout later at the earliest, with what
-     *     moved and what didn't; each few dozen groups take as long as a transfer may. Fails with
-     *     {@link NotDone} when this host is closed
+     * <p>Call this method on every host, concurrently or in turn, as often as you like. No
+     * coordination is needed: voters of the same groups see the same leaders and compute the same
+     * plan. Nothing moves if leadership is already balanced.
+     *
+     * @return a future that completes with the result, or fails with {@link NotDone} if this host
+     *     is closed. It takes at least half an election timeout, and each batch can take as long as
+     *     a transfer
      */
     public CompletableFuture<LeaderBalance> balanceLeaders() {
         return runtime.balanceLeaders();
     }
 
     /**
-     * What this host's log keeps of groups that aren't open here, by group. It stays there, with
-     * the group's snapshots, until the group is opened, or removed.
+     * Returns the replicas that this host stores but has not opened, sorted by group. Their entries
+     * and snapshots stay on disk until the group is opened or {@linkplain #remove removed}.
      */
     public List<StoredReplica> unopened() {
         return runtime.groups().unopened();
     }
 
     /**
-     * Forgets this host's replica of a group: its part of the log, and its snapshots. Its state
-     * machine's own files are the application's to delete.
+     * Deletes the log and snapshots of this host's replica of a group. The application must delete
+     * any files of the state machine itself.
      *
-     * <p>Where the group is opened here again, that is another replica, which joins the group as a
-     * new host's would and never founds one of that name.
+     * <p>Opening the group again creates a new replica, which must join as on a new host and never
+     * bootstraps a group of that name.
      *
-     * @param group closed here, or being closed
-     * @return completes when that is durable, at once where nothing is kept; fails with {@link
-     *     NotDone} when the group is open here, or the replica is a member of it as far as its log
-     *     says; with {@link OutcomeUnknown} when the disk failed or has no room
+     * @param group the name of a group that is closed or closing on this host
+     * @return a future that completes when the removal is durable, or immediately if nothing is
+     *     stored. It fails with {@link NotDone} if the group is open or the replica's log lists it
+     *     as a member, and with {@link OutcomeUnknown} if the disk is full or has failed
      */
     public CompletableFuture<Void> remove(String group) {
         return runtime.groups().remove(GroupId.of(group), false);
     }
 
     /**
-     * As {@link #remove}, though the replica is a member of its group: to delete a group on all its
-     * hosts, or one that has no majority any more. If the group lives on, this costs it what the
-     * loss of this disk would: the vote, and a copy of all that was acknowledged.
+     * Deletes a replica like {@link #remove}, even if it is still a member. Use this method to
+     * delete a group on all of its hosts, or a group that has lost its quorum. For a group that
+     * keeps running, the effect equals the loss of this disk: one vote and one copy of all
+     * acknowledged data.
      */
     public CompletableFuture<Void> removeThoughMember(String group) {
         return runtime.groups().remove(GroupId.of(group), true);
     }
 
     /**
-     * The same as {@link #close(Duration)} with 20 seconds. Call it from a shutdown hook: nothing
-     * else does when a signal ends the process.
+     * Calls {@link #close(Duration)} with a timeout of 20 seconds. Lockstep installs no shutdown
+     * hook, so call this method from your own to shut down cleanly on a signal.
      */
     @Override
     public void close() throws IOException {
@@ -264,22 +279,26 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Closes every group as {@link RaftGroup#close} does, then the connections and the log, and
-     * waits for it: only not when it is called where a future of this host completes or a state
-     * machine runs, which would wait for itself. What was acknowledged is durable, and every future
-     * ends. Whoever closes it again waits for the same end.
+     * Closes every group as {@link RaftGroup#close} does, then the transport and the log.
+     * Acknowledged data remains durable, and every outstanding future completes or fails.
      *
-     * @param atMost half of it is for leaderships to be handed over and what was accepted to end
-     * @throws IOException when the log's files could not be closed, or the host has not ended in
-     *     that time: the message names the thread that is stuck, with its stack, and says whether
-     *     the directory is free. The rest ends when that thread goes on
+     * <p>This method blocks until the host has stopped, unless it is called from one of the host's
+     * callbacks or state machines, where waiting would deadlock. Further calls wait for the same
+     * shutdown.
+     *
+     * @param timeout the maximum wait; half of it is allowed for leadership transfers and accepted
+     *     requests
+     * @throws IOException if the log cannot be closed or the timeout expires. On a timeout, the
+     *     message gives the blocked thread and its stack, and says whether the directory was
+     *     released. Shutdown finishes when that thread resumes
      */
-    public void close(Duration atMost) throws IOException {
-        runtime.close(atMost);
+    public void close(Duration timeout) throws IOException {
+        runtime.close(timeout);
     }
 
     /**
-     * Collects what a host is made of. Cluster, node, peers, storage and transport must be given.
+     * Configures and starts a host. The cluster, node, peers, storage and transport are required.
+     * Builders are not thread-safe.
      */
     public static final class Builder {
         private @Nullable ClusterId cluster;
@@ -299,29 +318,41 @@ public final class RaftHost implements AutoCloseable {
         private int coreThreads = Runtime.getRuntime().availableProcessors();
         private int applyThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
 
-        private static final Duration LEAST_STALL = Duration.ofMillis(10);
+        private static final Duration MIN_STALL_TIMEOUT = Duration.ofMillis(10);
         private Duration stallTimeout = Duration.ofSeconds(1);
 
         private Builder() {}
 
-        /** The cluster's name, the same on every host. */
+        /**
+         * Sets the cluster's name, which must be the same on every host. Required.
+         *
+         * @throws IllegalArgumentException if the name is not a valid {@link ClusterId}
+         */
         public Builder cluster(String id) {
             cluster = new ClusterId(id);
             return this;
         }
 
-        /** This host's name in the cluster. */
+        /**
+         * Sets this host's name, which must be unique in the cluster. Required.
+         *
+         * @throws IllegalArgumentException if the name is not a valid {@link NodeId}
+         */
         public Builder node(String id) {
             node = NodeId.of(id);
             return this;
         }
 
         /**
-         * Where the cluster's hosts are reached, this one included, each as {@code node=host:port}.
-         * One argument may list several, separated by commas. Names are looked up anew at each
-         * connection. Hosts that are added to the cluster later needn't be here: they name the
-         * present ones, and are known once they have come. But a host whose directory was lost must
-         * be told of others, or it may take its groups for new.
+         * Sets the addresses of the cluster's hosts, including this one. Host names are resolved
+         * again for each connection. One of the {@code peers} methods is required.
+         *
+         * <p>Hosts added later need not be listed: they list the existing hosts and become known
+         * when they connect. However, a host that lost its directory must list other hosts, or it
+         * may bootstrap its groups again.
+         *
+         * @param addresses each {@code node=host:port}, or a comma-separated list of them
+         * @throws IllegalArgumentException if an address is malformed or a node is listed twice
          */
         public Builder peers(String... addresses) {
             return peers(
@@ -330,37 +361,44 @@ public final class RaftHost implements AutoCloseable {
                             .toList());
         }
 
-        /** The same, as values. */
+        /** Sets the peers from parsed addresses. See {@link #peers(String...)}. */
         public Builder peers(List<PeerAddress> addresses) {
             peers = Peers.at(addresses);
             return this;
         }
 
         /**
-         * The cluster's hosts, this one included, where their addresses change.
+         * Sets the cluster's hosts, with addresses that are looked up dynamically.
          *
-         * @param resolver says where each is now; also where this one listens, unless the transport
-         *     has an address of its own for that
+         * @param resolver returns each node's current address. This host listens on its own
+         *     resolved address unless the transport has a bind address
+         * @param nodes the node IDs, including this host's
          */
         public Builder peers(PeerResolver resolver, String... nodes) {
             peers = new Peers(Arrays.stream(nodes).map(NodeId::of).toList(), resolver);
             return this;
         }
 
-        public Builder storage(Storage place) {
-            storage = place;
+        /**
+         * Sets the storage for the log and snapshots, which the host opens and closes. Required.
+         */
+        public Builder storage(Storage storage) {
+            this.storage = storage;
             return this;
         }
 
-        /** Used by this host alone, and closed with it. */
-        public Builder transport(Transport carrier) {
-            transport = carrier;
+        /** Sets the transport. The host starts and closes it, so it cannot be shared. Required. */
+        public Builder transport(Transport transport) {
+            this.transport = transport;
             return this;
         }
 
-        /** Limits and times; {@link RaftOptions#defaults} unless given. */
-        public Builder options(RaftOptions limits) {
-            options = limits;
+        /**
+         * Sets the timeouts and limits of this host's groups. Default: {@link
+         * RaftOptions#defaults}.
+         */
+        public Builder options(RaftOptions options) {
+            this.options = options;
             return this;
         }
 
@@ -390,24 +428,28 @@ public final class RaftHost implements AutoCloseable {
             return this;
         }
 
-        public Builder listener(RaftListener hearing) {
-            listener = hearing;
+        /** Sets the listener for events of the host and its groups. Default: none. */
+        public Builder listener(RaftListener listener) {
+            this.listener = listener;
             return this;
         }
 
         /**
-         * Who hears how long things take. Without, nothing is measured, and no clock read for it.
+         * Sets the receiver of timings and counts. Default: {@link RaftMetrics#NONE}, which also
+         * avoids reading the clock for measurements.
          */
-        public Builder metrics(RaftMetrics hearing) {
-            metrics = hearing;
+        public Builder metrics(RaftMetrics metrics) {
+            this.metrics = metrics;
             return this;
         }
 
         /**
-         * Where futures complete, and what depends on them runs. Unless given, that is the thread
-         * of the state machine or another of the host, as {@link RaftGroup} says, and what blocks
-         * there stalls the replica, or all futures of the host: give an executor for anything that
-         * waits. What it refuses runs on one thread of the host, one after the other.
+         * Sets the executor on which futures complete and their dependent stages run. Tasks that it
+         * rejects run sequentially on a host thread.
+         *
+         * <p>By default, futures complete on the host's own threads, as described in {@link
+         * RaftGroup}. Blocking there stalls a replica or all of the host's futures, so set an
+         * executor if any callback blocks.
          */
         public Builder callbacks(Executor executor) {
             callbacks = executor;
@@ -415,9 +457,11 @@ public final class RaftHost implements AutoCloseable {
         }
 
         /**
-         * How many threads run the protocol; a group stays on one. The first is the transport's
-         * own, where that lends it, so that a single group needs no hand-off. One per processor
-         * unless given.
+         * Sets the number of threads that run the protocol. Each group stays on one thread. If the
+         * transport shares its event loop, that is the first thread, so a single group needs no
+         * thread hand-off. Default: one per CPU.
+         *
+         * @throws IllegalArgumentException if {@code threads} is less than 1
          */
         public Builder coreThreads(int threads) {
             if (threads < 1) {
@@ -428,8 +472,10 @@ public final class RaftHost implements AutoCloseable {
         }
 
         /**
-         * How many threads run state machines; a group stays on one. At least 2 and one per
-         * processor unless given.
+         * Sets the number of threads that run state machines. Each group stays on one thread.
+         * Default: one per CPU, but at least 2.
+         *
+         * @throws IllegalArgumentException if {@code threads} is less than 1
          */
         public Builder applyThreads(int threads) {
             if (threads < 1) {
@@ -440,34 +486,38 @@ public final class RaftHost implements AutoCloseable {
         }
 
         /**
-         * A loop of this host that hasn't turned for that long is blocked: {@link
-         * RaftListener#loopStalled} tells by what, and {@link RaftHost#health} counts it. One
-         * second unless given.
+         * Sets how long a loop may make no progress before it is reported to {@link
+         * RaftListener#loopStalled} and by {@link RaftHost#health}. Default: 1 second.
+         *
+         * @throws IllegalArgumentException if {@code timeout} is less than 10 ms
          */
         public Builder stallTimeout(Duration timeout) {
-            if (timeout.compareTo(LEAST_STALL) < 0) {
+            if (timeout.compareTo(MIN_STALL_TIMEOUT) < 0) {
                 throw new IllegalArgumentException(
-                        "stallTimeout must be at least " + LEAST_STALL + ": " + timeout);
+                        "stallTimeout must be at least " + MIN_STALL_TIMEOUT + ": " + timeout);
             }
             stallTimeout = timeout;
             return this;
         }
 
-        /** For tests and simulation. */
-        public Builder clock(Clock time) {
-            clock = time;
-            return this;
-        }
-
-        /** For tests and simulation: where loops come from. Threads of this host unless given. */
-        public Builder workers(Workers source) {
-            workers = source;
+        /** Sets the clock, for tests and simulation. Default: {@link Clock#SYSTEM}. */
+        public Builder clock(Clock clock) {
+            this.clock = clock;
             return this;
         }
 
         /**
-         * For tests and simulation: the seed of election timeouts and drawn ids. Drawn securely
-         * unless given.
+         * Sets the source of event loops, for tests and simulation. Default: threads owned by the
+         * host.
+         */
+        public Builder workers(Workers workers) {
+            this.workers = workers;
+            return this;
+        }
+
+        /**
+         * Sets the seed for election timeouts and generated IDs, for tests and simulation. Default:
+         * a value from {@link SecureRandom}.
          */
         public Builder seed(long value) {
             seed = value;
@@ -475,29 +525,31 @@ public final class RaftHost implements AutoCloseable {
         }
 
         /**
-         * Opens the storage, then starts the transport.
+         * Opens the storage and starts the transport.
          *
-         * @throws IllegalArgumentException when something is missing or contradictory; nothing was
-         *     touched
-         * @throws StorageException when the storage can't be used, with a named fault
-         * @throws IOException when it can't be read or written, or the address can't be listened on
+         * @return the running host, which the caller must close
+         * @throws IllegalArgumentException if a setting is missing or settings conflict; the
+         *     storage has not been touched
+         * @throws StorageException if the storage is unusable; its fault gives the reason
+         * @throws IOException if the storage cannot be read or written, or the address cannot be
+         *     bound
          */
         public RaftHost start() throws IOException {
-            ClusterId clusterId = need("cluster", cluster);
-            NodeId self = need("node", node);
-            Storage place = need("storage", storage);
-            Transport carrier = need("transport", transport);
+            ClusterId clusterId = require("cluster", cluster);
+            NodeId self = require("node", node);
+            Storage hostStorage = require("storage", storage);
+            Transport hostTransport = require("transport", transport);
             checkPeers(self);
             GroupOptions checked =
                     new GroupOptions(
-                            options, groupOptions, optionsLookup, carrier.maxMessageBytes());
-            LogStore store = place.open(clusterId, self);
+                            options, groupOptions, optionsLookup, hostTransport.maxMessageBytes());
+            LogStore store = hostStorage.open(clusterId, self);
             try {
                 return new RaftHost(
                         HostRuntime.start(
                                 new HostRuntime.Parts(
                                         store,
-                                        carrier,
+                                        hostTransport,
                                         peers,
                                         checked,
                                         listener,
@@ -509,9 +561,9 @@ public final class RaftHost implements AutoCloseable {
                                         applyThreads,
                                         stallTimeout,
                                         seed == null ? new SecureRandom().nextLong() : seed)));
-            } catch (IOException | RuntimeException | Error e) { // such as for want of a thread
+            } catch (IOException | RuntimeException | Error e) { // Error: no thread available
                 try {
-                    store.close(); // or no later start in this process would get the directory
+                    store.close(); // releases the directory lock for a later start
                 } catch (IOException | RuntimeException failure) {
                     e.addSuppressed(failure);
                 }
@@ -526,16 +578,16 @@ public final class RaftHost implements AutoCloseable {
                                 + self
                                 + ", is not among the peers "
                                 + peers.nodes()
-                                + "; its own address must be there too");
+                                + "; add its own address to the list");
             }
         }
 
-        private static <T> T need(String what, @Nullable T given) {
-            if (given == null) {
+        private static <T> T require(String setting, @Nullable T value) {
+            if (value == null) {
                 throw new IllegalArgumentException(
-                        "RaftHost needs a " + what + "; give it to the builder");
+                        "RaftHost needs a " + setting + "; set it on the builder");
             }
-            return given;
+            return value;
         }
     }
 }

@@ -8,42 +8,49 @@ import dev.lockstep.raft.model.SessionId;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A client's session with a group (§6.3), in which a command takes effect once, however often it
- * has to be sent. Any thread may call it; every method returns at once.
+ * A client session, in which each command takes effect at most once however often it is retried
+ * (§6.3 of the Raft dissertation). All methods are thread-safe and return without blocking.
  *
- * <p>While it is open it is kept alive, as long as this host is connected to the group. It expires
- * when nothing of it reached the group for {@code sessionTimeout}, by the timestamps of the log;
- * then every command fails, and another session must be opened. Close it when done, since the group
- * has room for {@code maxSessions}.
+ * <p>An open session sends keepalives while its host can reach the group. It expires if nothing
+ * from it reaches the log for {@code sessionTimeout}, measured by log timestamps. After that every
+ * command fails, and you must open a new session. Close sessions that you no longer need, because a
+ * group allows only {@code maxSessions}.
  */
 public interface RaftSession extends AutoCloseable {
     /**
-     * For a client that numbers its commands itself, for {@link RaftGroup#proposeOnce}. In one
-     * session use either that or {@link #propose}, which numbers from 1: two commands of the same
-     * number are taken for one.
+     * Returns the session's ID, for use with {@link RaftGroup#proposeOnce}. Do not mix that method
+     * and {@link #propose} in one session: {@code propose} assigns sequence numbers from 1, and two
+     * commands with the same number are treated as duplicates.
      */
     SessionId id();
 
     /**
-     * Replicates a command, which takes effect once. It is sent again by itself, to this leader and
-     * the next ones, until it is answered or the proposal timeout has passed. Commands that are
-     * under way together take effect in any order.
+     * Replicates a command, retrying across leader changes until it gets a response or {@code
+     * proposalTimeout} expires. Retries are deduplicated. Concurrent commands may be applied in any
+     * order.
      *
-     * <p>Each call is another command, also one with the same payload after {@link OutcomeUnknown}:
-     * then both may take effect. What you want to repeat yourself is for {@link
-     * RaftGroup#proposeOnce}.
+     * <p>Each call is a new command. If you call this method again with the same payload after
+     * {@link OutcomeUnknown}, both commands may take effect. To control retries yourself, use
+     * {@link RaftGroup#proposeOnce}.
      *
-     * @param command at most {@code maxPayloadBytes}
-     * @return the state machine's answer. Fails with {@link NotDone} when the command surely did
-     *     not and will not take effect; when {@code maxSessionAnswers} commands were proposed since
-     *     the oldest unanswered one its reason is {@code SESSION_FULL}. Fails with {@link
-     *     OutcomeUnknown} when the deadline has passed and the command may have taken effect, or
-     *     still may, until a later command of this session is answered; with {@link
-     *     SessionExpired}, a kind of it, when the session has ended and an earlier try may have run
+     * <p>The future fails with:
+     *
+     * <ul>
+     *   <li>{@link NotDone} if the command did not and will not take effect. The reason is {@code
+     *       SESSION_FULL} if {@code maxSessionAnswers} commands have been proposed since the oldest
+     *       pending one.
+     *   <li>{@link OutcomeUnknown} on a timeout, if the command may have taken effect. It may still
+     *       do so until a later command, proposed while no older one was pending, has succeeded.
+     *   <li>{@link SessionExpired}, a subclass of {@code OutcomeUnknown}, if the session has ended
+     *       and an earlier attempt may have taken effect.
+     * </ul>
+     *
+     * @param command the command, at most {@code maxPayloadBytes} long
+     * @return a future that completes with the state machine's response
      */
     CompletableFuture<Payload> propose(Payload command);
 
-    /** Takes no more commands, and ends the session once those under way have ended. */
+    /** Rejects further commands, and ends the session once its pending commands have finished. */
     @Override
     void close();
 }

@@ -9,82 +9,89 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * A group that takes an application's own commands and gives its own answers; made by {@link
- * RaftGroup#typed}. What the codec throws while a command is encoded comes out of the call, and
- * nothing was done.
+ * A view of a group that encodes commands and decodes responses with {@link Codec}s. Created by
+ * {@link RaftGroup#typed}. This class is thread-safe.
  *
- * @param <C> of commands and questions
- * @param <A> of what the state machine answers to both
+ * <p>If encoding fails, the codec's exception is thrown to the caller and nothing is sent.
+ *
+ * @param <C> the type of commands and queries
+ * @param <A> the type of responses
  */
 public final class TypedGroup<C, A> {
     private final RaftGroup group;
     private final Codec<C> commands;
-    private final Codec<A> answers;
+    private final Codec<A> responses;
 
-    TypedGroup(RaftGroup group, Codec<C> commands, Codec<A> answers) {
+    TypedGroup(RaftGroup group, Codec<C> commands, Codec<A> responses) {
         this.group = group;
         this.commands = commands;
-        this.answers = answers;
+        this.responses = responses;
     }
 
-    /** The group itself, for everything else. */
+    /** Returns the underlying group. */
     public RaftGroup group() {
         return group;
     }
 
     /**
-     * As {@link RaftGroup#propose}.
+     * Replicates a command like {@link RaftGroup#propose}.
      *
-     * @return fails with {@link OutcomeUnknown}, too, when the answer can't be decoded; the message
-     *     says that the command took effect
+     * @return a future that completes with the decoded response. If decoding fails, the future
+     *     fails with an {@link OutcomeUnknown} whose message says that the command took effect
      */
     public CompletableFuture<A> propose(C command) {
-        return answerTo(group.propose(commands.encode(command)), TypedGroup::applied);
+        return decoded(group.propose(commands.encode(command)), TypedGroup::commandDecodeFailure);
     }
 
-    /** As {@link RaftSession#propose}, in a session of this group. */
+    /**
+     * Replicates a command like {@link RaftSession#propose}. The session must belong to this group.
+     */
     public CompletableFuture<A> propose(RaftSession session, C command) {
-        return answerTo(session.propose(commands.encode(command)), TypedGroup::applied);
+        return decoded(session.propose(commands.encode(command)), TypedGroup::commandDecodeFailure);
     }
 
-    /** As {@link RaftGroup#read(Payload)}. */
-    public CompletableFuture<A> read(C question) {
-        return read(question, ReadLevel.LINEARIZABLE);
+    /** Performs a linearizable read like {@link RaftGroup#read(Payload)}. */
+    public CompletableFuture<A> read(C query) {
+        return read(query, ReadLevel.LINEARIZABLE);
     }
 
-    /** As {@link RaftGroup#read(Payload, ReadLevel)}. */
-    public CompletableFuture<A> read(C question, ReadLevel level) {
-        return answerTo(group.read(commands.encode(question), level), TypedGroup::notRead);
+    /**
+     * Reads like {@link RaftGroup#read(Payload, ReadLevel)}. If the response cannot be decoded, the
+     * future fails with {@link NotDone} ({@code QUERY_FAILED}).
+     */
+    public CompletableFuture<A> read(C query, ReadLevel level) {
+        return decoded(group.read(commands.encode(query), level), TypedGroup::readDecodeFailure);
     }
 
-    private static RaftException applied(Throwable why) {
+    private static RaftException commandDecodeFailure(Throwable cause) {
         return new OutcomeUnknown(
-                "the command took effect, but its answer can't be decoded here: " + why);
+                "the command took effect, but its response cannot be decoded: " + cause);
     }
 
-    private static RaftException notRead(Throwable why) {
-        return new NotDone(NotDone.Reason.QUERY_FAILED, "the answer can't be decoded here: " + why);
+    private static RaftException readDecodeFailure(Throwable cause) {
+        return new NotDone(NotDone.Reason.QUERY_FAILED, "the response cannot be decoded: " + cause);
     }
 
-    /** A future that fails with what the other one does, and not with that in an envelope. */
-    private CompletableFuture<A> answerTo(
-            CompletableFuture<Payload> asked, Function<Throwable, RaftException> strange) {
-        CompletableFuture<A> answer = asked.newIncompleteFuture();
-        CompletableFuture<Payload> unusedEnd =
-                asked.whenComplete(
-                        (payload, why) -> {
-                            if (why != null) {
-                                answer.completeExceptionally(why);
+    /** Decodes the response. Unlike {@code thenApply}, passes failures on without wrapping them. */
+    private CompletableFuture<A> decoded(
+            CompletableFuture<Payload> request,
+            Function<Throwable, RaftException> onDecodeFailure) {
+        CompletableFuture<A> response = request.newIncompleteFuture();
+        CompletableFuture<Payload> unused =
+                request.whenComplete(
+                        (payload, cause) -> {
+                            if (cause != null) {
+                                response.completeExceptionally(cause);
                                 return;
                             }
                             try {
-                                answer.complete(answers.decode(payload));
+                                response.complete(responses.decode(payload));
                             } catch (Throwable e) {
-                                RaftException failure = strange.apply(e);
+                                RaftException failure = onDecodeFailure.apply(e);
                                 failure.initCause(e);
-                                answer.completeExceptionally(failure);
+                                response.completeExceptionally(failure);
                             }
                         });
-        return answer;
+        return response;
     }
 }

@@ -1,8 +1,13 @@
 package dev.lockstep.raft.spi;
 
-/** The two clocks of a host. Safety rests on neither. */
+/**
+ * A host's monotonic clock and wall clock. Implementations must be thread-safe.
+ *
+ * <p>The safety of writes and linearizable reads depends on neither clock. Lease and
+ * bounded-staleness reads depend on the rate of the monotonic clock; see {@link ReadLevel}.
+ */
 public interface Clock {
-    /** The real ones of this machine. */
+    /** The system clocks. */
     Clock SYSTEM =
             new Clock() {
                 @Override
@@ -16,9 +21,15 @@ public interface Clock {
                 }
             };
 
-    /** Monotonic, in nanoseconds from an arbitrary origin; compare by difference. */
+    /**
+     * Returns monotonic time in nanoseconds from an arbitrary origin. Compare values by
+     * subtraction.
+     */
     long nanoTime();
 
-    /** Milliseconds since 1970; may jump. Becomes the timestamps of entries and nothing else. */
+    /**
+     * Returns milliseconds since the Unix epoch. The value may jump. It is used for timestamps, and
+     * a jump invalidates leader leases.
+     */
     long wallMillis();
 }

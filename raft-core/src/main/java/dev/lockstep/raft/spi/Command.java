@@ -4,18 +4,18 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * A committed command on its way into the state machine.
+ * A committed command, as passed to {@link StateMachine#apply}.
  *
- * <p>Whoever expires things by the timestamps should let no more than a bounded step count from one
- * command to the next, as sessions do: they jump ahead when a leader's clock does, such as by an
- * hour. They stand still while nothing is proposed, and a query is told no time.
+ * <p>Timestamps jump forward when a leader's clock does. If you expire data by timestamp, limit how
+ * much time can elapse between two commands, as sessions do. Time does not advance while nothing is
+ * proposed, and queries receive no timestamp.
  *
- * @param position where it stands in the log; a later command has a higher one, so it is a fencing
- *     token: the term, then the index. The index alone may be given out again after a majority was
- *     lost for good
- * @param timestampMillis the leader's clock when it was proposed, milliseconds since 1970, never
- *     going back from one command to the next; the same on every replica
- * @param payload what was proposed. It may share its memory with the whole message that brought it,
- *     of many commands: a state machine that keeps a small part for long should keep a copy
+ * @param position the command's log position. Positions increase, by term and then index, so they
+ *     can serve as fencing tokens. The index alone may be reused after recovery from the permanent
+ *     loss of a majority
+ * @param timestampMillis the leader's time when the command was proposed, in milliseconds since the
+ *     Unix epoch. It never decreases and is the same on every replica
+ * @param payload the proposed bytes. They may share an array with a whole message of many commands,
+ *     so copy any small part that you retain for long
  */
 public record Command(LogPosition position, long timestampMillis, Payload payload) {}

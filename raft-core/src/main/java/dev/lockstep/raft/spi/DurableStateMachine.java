@@ -6,87 +6,93 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A state machine that keeps its state durably itself, such as one in an embedded database (§5.2).
- * When its replica is opened it goes on where its own store ends, instead of beginning at a
- * snapshot and applying the log behind that again. And its replica's snapshots cost next to
- * nothing: they hold no state, but say that the store holds it. Only for another replica that is
- * too far behind for the log is a snapshot written that holds the state.
+ * A state machine that persists its own state, for example in an embedded database (§5.2 of the
+ * Raft dissertation). On restart it resumes from its store, instead of restoring a snapshot and
+ * replaying the log after it. Routine snapshots are cheap because they only refer to the store. A
+ * full snapshot is written only for a replica that lags too far to catch up from the log.
  *
- * <p>Committed entries come in batches: {@link #apply} for each command in turn, then {@link
- * #commit}, which makes all changes since the one before take effect at once, together with some
- * notes of the library, as one transaction. A batch may have no commands. Answers are given to
- * clients after it.
+ * <h2>Batches</h2>
  *
- * <p><b>What a crash may leave</b> is the state behind some commit, with the notes as they were
- * then: any commit from the last one that a {@link #sync} covers to the newest. So a commit needs
- * no sync of its own, and a database may write in the background as it likes, as long as it loses
- * only the newest commits, and each of them wholly.
+ * <p>Lockstep calls {@link #apply} for each command of a batch and then {@link #commit}, which
+ * stores the changes and Lockstep's {@link Note}s in one transaction. A batch may have no commands.
+ * Clients receive their responses after the commit.
  *
- * <p>Beside {@link #sync} all methods are called by one thread at a time, as those of any state
- * machine. An exception from {@link #open}, {@link #commit}, {@link #sync}, {@link #clear}, or
- * {@link #restore} stops the replica, since what the store holds is not known any more. It is not
- * called again then, until the replica is opened anew.
+ * <h2>Durability</h2>
  *
- * <p>The store belongs to one replica, as its directory does: it is never shared, nor copied to
- * another node, nor put back from a backup alone. What doesn't fit to the log that it is opened
- * with is refused with the fault {@code STATE_MISMATCH}, or {@code LOG_REVERTED} when the log ends
- * before it.
+ * <p>After a crash, the store must hold the state and notes as of some commit, no older than the
+ * last one covered by {@link #sync}. A commit therefore needs no fsync. The database may write in
+ * the background, provided that it loses only whole commits, and only the most recent ones.
+ *
+ * <h2>Threads and failures</h2>
+ *
+ * <p>All methods except {@link #sync} are called by one thread at a time. An exception from {@link
+ * #open}, {@link #commit}, {@link #sync}, {@link #clear} or {@link #restore} halts the replica,
+ * because the store's contents are then unknown. The state machine is not called again until the
+ * replica is reopened.
+ *
+ * <h2>Ownership</h2>
+ *
+ * <p>The store belongs to one replica. Never share it, copy it to another node, or restore it alone
+ * from a backup. A store that does not match the log is rejected with the fault {@code
+ * STATE_MISMATCH}, or {@code LOG_REVERTED} if it is ahead of the log. The application closes the
+ * store after {@code RaftGroup.stopped()} completes.
  */
 public interface DurableStateMachine extends StateMachine {
     /**
-     * Goes back to the last commit that is in the store: what was applied after it is forgotten.
-     * Called first, each time the replica is opened.
+     * Loads the last commit in the store and discards uncommitted changes. This is the first call
+     * each time the replica is opened.
      *
-     * <p>What it finds behind the last good {@link #sync} must be written anew, or not be used.
-     * After a sync that failed the system may go on showing what isn't on the disk, and take it for
-     * written: the next one would succeed without it. {@code docs/durable-state.md} says which
-     * databases see to that, and what to do with others.
+     * <p>Data written after the last successful {@link #sync} must be either rewritten or
+     * discarded. After a failed fsync, the operating system may keep serving pages that never
+     * reached the disk and treat them as clean, so the next fsync would succeed without them. See
+     * {@code docs/guides/snapshots.md} for how to handle this.
      *
-     * @return all notes that are kept, in any order; none when the store is new, cleared, or holds
-     *     only a part of a state that was being restored. In all those cases the machine is then in
-     *     its first state, to which nothing was applied
-     * @throws IOException when the store can't be read; the replica isn't opened
+     * @return all stored notes, in any order. The list is empty if the store is new, cleared or
+     *     partially restored; the state machine must then be in its initial state
+     * @throws IOException if the store cannot be read; the replica fails to open
      */
     List<Note> open() throws IOException;
 
     /**
-     * Makes everything since the last commit take effect, and puts or removes these notes with it:
-     * all or nothing of that survives a crash. What was restored since counts as a change like any
-     * other.
+     * Commits all changes since the previous commit, including a restored state, together with the
+     * given notes. A crash must preserve all of this or none of it.
      *
-     * @param notes a different key each; where there is a value under one, it is replaced
-     * @throws IOException when the store can't be written
+     * @param notes the notes to insert, replace or remove; their keys are distinct
+     * @throws IOException if the store cannot be written
      */
     void commit(List<Note> notes) throws IOException;
 
     /**
-     * Makes all that was committed before this call durable, what {@link #open} has found included.
-     * Once it has returned, the log before that is cut, and nothing brings it back. Called by
-     * another thread than the other methods, while those may be called, since it may take long;
-     * commits that come meanwhile needn't be covered.
+     * Makes all earlier commits durable, including those loaded by {@link #open}. After this method
+     * returns, Lockstep may permanently discard the log entries that they cover.
      *
-     * @throws IOException when that has failed; it is never tried again
+     * <p>Because it can be slow, this method runs on another thread, concurrently with the other
+     * methods. It need not cover commits made while it runs.
+     *
+     * @throws IOException if the sync fails; it is never retried
      */
     void sync() throws IOException;
 
     /**
-     * Goes back to the first state and forgets all notes: this replica's log was lost, and it
-     * begins anew under another incarnation; or its snapshots were, and the log is applied from its
-     * beginning. Followed by {@link #sync}. That is only when an entry of the new log is about to
-     * be applied, or a leader's snapshot restored: until then the former state stays as it is,
-     * since it may be the last copy, and is neither queried nor built upon.
+     * Resets to the initial state and removes all notes. A {@link #sync} follows. This happens if
+     * the replica lost its log and restarts with a new incarnation, or lost its snapshots and
+     * replays the log from the start.
      *
-     * @throws IOException when the store can't be written
+     * <p>The old state may be the last copy, so the call is deferred until a new entry is about to
+     * be applied or a leader's snapshot restored. Until then the old state is neither queried nor
+     * modified.
+     *
+     * @throws IOException if the store cannot be written
      */
     void clear() throws IOException;
 
     /**
      * {@inheritDoc}
      *
-     * <p>A {@link #commit} that removes all former notes always follows, unless this throws or the
-     * process ends. Until then the store must come back from a crash as it was before, or empty: a
-     * machine that can't load a whole state in one transaction either loads it aside and changes
-     * over in that commit, or clears its store durably before it begins.
+     * <p>A {@link #commit} that removes all previous notes always follows, unless this method
+     * throws or the process exits. A crash before that commit must leave the store either unchanged
+     * or empty. If the state is too large for one transaction, load it into a staging area and
+     * switch over in the commit, or durably clear the store first.
      */
     @Override
     void restore(DataInputStream in) throws IOException;
@@ -94,9 +100,9 @@ public interface DurableStateMachine extends StateMachine {
     /**
      * {@inheritDoc}
      *
-     * <p>Of this kind of machine it is called only when a replica that is far behind needs the
-     * state. It holds all that was applied until now, all of which is committed, and is to be
-     * quick, as a view of a database is that many versions of a row allow.
+     * <p>For a durable state machine, this method is called only when a lagging replica needs the
+     * full state. The snapshot must include everything applied so far, all of which has been
+     * committed. Return quickly, for example with a multi-version read view of the database.
      */
     @Override
     SnapshotSource snapshot();
@@ -104,8 +110,8 @@ public interface DurableStateMachine extends StateMachine {
     /**
      * {@inheritDoc}
      *
-     * <p>Its changes are seen by later calls of {@link #apply} and {@link #query}, whether they are
-     * committed yet or not.
+     * <p>The changes must be visible to later calls of {@link #apply} and {@link #query}, even
+     * before {@link #commit}.
      */
     @Override
     Payload apply(Command command);

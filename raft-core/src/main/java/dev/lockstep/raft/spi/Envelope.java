@@ -5,10 +5,11 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * A message on its way between two hosts.
+ * A message with the routing information needed to deliver it to another host.
  *
- * @param group the {@link GroupId#key} of the group
- * @param from the replica that speaks; its node is the one that the connection's handshake proved
- * @param message what it says
+ * @param group the group's {@link GroupId#key}
+ * @param from the sending replica; its node must be the one identified by the connection's
+ *     handshake
+ * @param message the message
  */
 public record Envelope(long group, ReplicaId from, Message message) {}

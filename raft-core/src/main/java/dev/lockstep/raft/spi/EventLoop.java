@@ -1,38 +1,39 @@
 package dev.lockstep.raft.spi;
 
 /**
- * Runs tasks one after the other, each seeing all that the ones before it did. In production a
- * thread of its own or one that a transport lends; in simulation virtual time.
+ * Runs tasks sequentially; each task happens-before the next. In production a loop is a dedicated
+ * thread or one shared by the transport. In simulation it runs in virtual time.
  */
 public interface EventLoop extends AutoCloseable {
     /**
-     * Runs the task soon, after all that were given before by the same thread. Any thread may call
-     * it. Once the loop has ended, the caller runs the task itself, one caller at a time, so that
-     * nothing that was asked for is left without an answer.
+     * Submits a task. Any thread may call this method, and tasks from one thread run in submission
+     * order. After the loop has terminated, the task must run in the calling thread, one caller at
+     * a time, so that no request is left without a response.
      */
     void execute(Runnable task);
 
     /**
-     * Runs the task once {@link Clock#nanoTime} has reached {@code deadlineNanos}. Any thread may
-     * call it.
+     * Schedules a task to run once {@link Clock#nanoTime} reaches {@code deadlineNanos}. Any thread
+     * may call this method.
      *
-     * @return forgets the task, when called in this loop before the task has started
+     * @return a handle that cancels the task
      */
     Cancellation at(long deadlineNanos, Runnable task);
 
-    /** Whether the caller runs inside a task of this loop. */
+    /** Returns whether the caller is running in a task of this loop. */
     boolean inLoop();
 
     /**
-     * Takes no more tasks, finishes those already given, and waits for that; a lent loop does
-     * nothing here.
+     * Stops queuing tasks and waits for those already submitted. Does nothing for a loop that a
+     * transport owns.
      */
     @Override
     void close();
 
-    /** Takes back a task that waits for its time. */
+    /** A handle to a scheduled task. */
     @FunctionalInterface
     interface Cancellation {
+        /** Cancels the task if it has not started. Must be called on the task's loop. */
         void cancel();
     }
 }

@@ -20,17 +20,18 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The files below a directory as a state, for a {@link StateMachine} that keeps it in files: those
- * that its {@code snapshot} made in a directory of their own, such as the checkpoint of an embedded
- * database, copies, or links to files that are never written again. {@link #restore} makes them
- * again.
+ * A snapshot of a directory tree, for a {@link StateMachine} that keeps its state in files. Its
+ * {@code snapshot} method fills a separate directory with a database checkpoint, copies, or hard
+ * links to immutable files. {@link #restore} recreates the files. Data is streamed through one
+ * buffer.
  *
- * <p>For each file, by name: u8 1, its name below the directory with slashes, its length (u64), its
- * bytes, their CRC-32C (u32). Then u8 0. The snapshot as a whole has a checksum beside these.
+ * <p>The directory may be a symbolic link or a mount point. Symbolic links and special files inside
+ * it are rejected, and empty directories are omitted. A top-level {@code lost+found} directory
+ * belongs to the file system and is neither included nor deleted.
  *
- * <p>Holds nothing in memory but one buffer. The directory may be a symbolic link or a mount point.
- * Links, pipes and the like inside it are refused, and empty directories are left out. A {@code
- * lost+found} directory at its top belongs to the file system and is neither included nor deleted.
+ * <p>The format has, for each file in name order: u8 1, the relative name with forward slashes, the
+ * length (u64), the contents, and their CRC-32C (u32). It ends with u8 0. The enclosing snapshot
+ * has its own checksum.
  */
 public final class FileSnapshot implements SnapshotSource {
     private static final int BUFFER_BYTES = 64 << 10;
@@ -54,12 +55,18 @@ public final class FileSnapshot implements SnapshotSource {
         }
     }
 
-    /** Of a directory whose files nobody changes before {@link #close}, and which stays. */
+    /**
+     * Returns a snapshot of a directory that the caller continues to own. The files must not change
+     * before {@link #close}.
+     */
     public static FileSnapshot of(Path directory) {
         return new FileSnapshot(directory, false);
     }
 
-    /** Of a directory that was made for this, and is deleted with all that is in it afterwards. */
+    /**
+     * Returns a snapshot that takes ownership of a directory: {@link #close} deletes the directory
+     * and its contents.
+     */
     public static FileSnapshot ofOwn(Path directory) {
         return new FileSnapshot(directory, true);
     }
@@ -67,7 +74,8 @@ public final class FileSnapshot implements SnapshotSource {
     /**
      * {@inheritDoc}
      *
-     * @throws IOException also when a file can't be read, isn't an ordinary one, or changes
+     * @throws IOException if writing fails, or a file is unreadable, is not a regular file, or
+     *     changes size
      */
     @Override
     public void writeTo(DataOutputStream out) throws IOException {
@@ -78,16 +86,16 @@ public final class FileSnapshot implements SnapshotSource {
                             + " is not a directory, so no snapshot was taken. Pass the directory"
                             + " that holds the state's files.");
         }
-        for (Path file : below(root)) {
+        for (Path file : descendants(root)) {
             if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
                 continue;
             }
             if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS)) {
                 throw new IOException(
                         file
-                                + " is no ordinary file, so no snapshot was taken. Replace"
-                                + " symbolic links inside the directory with hard links or"
-                                + " copies, and move special files out of it.");
+                                + " is not a regular file, so no snapshot was taken. Replace "
+                                + "symbolic links inside the directory with hard links or "
+                                + "copies, and move special files out of it.");
             }
             long length = Files.size(file);
             out.writeByte(1);
@@ -110,12 +118,12 @@ public final class FileSnapshot implements SnapshotSource {
         return String.join("/", names);
     }
 
-    /** Deletes the directory if it was made for this. */
+    /** Deletes the directory if this snapshot was created by {@link #ofOwn}. */
     @Override
     public void close() {
         if (isOwned && Files.isDirectory(directory)) {
             try {
-                deleteBelow(directory);
+                deleteContents(directory);
                 if (Directories.list(directory).isEmpty()) {
                     Files.delete(directory);
                 }
@@ -129,23 +137,25 @@ public final class FileSnapshot implements SnapshotSource {
     }
 
     /**
-     * Makes the files of a snapshot in a directory that is empty or not there yet, and returns once
-     * they are durable, names included. What else the directory's parents hold stays.
+     * Recreates a snapshot's files, and returns once their contents and names are durable. Other
+     * files in the parent directories are untouched.
      *
-     * @throws IOException when the directory holds something, what is read isn't what {@link
-     *     #writeTo} wrote, or the disk fails; the directory is empty or not there then, as before
+     * @param in the bytes written by {@link #writeTo}
+     * @param directory the target, which must be empty or not exist
+     * @throws IOException if the directory is not empty, the input is invalid, or an I/O error
+     *     occurs; the directory is left as it was
      */
     public static void restore(DataInputStream in, Path directory) throws IOException {
         restoreInto(in, Directories.resolve(directory));
     }
 
     private static void restoreInto(DataInputStream in, Path directory) throws IOException {
-        boolean isNew = makeDurably(directory);
+        boolean isNew = createDurably(directory);
         if (!Directories.isEmpty(directory)) {
             throw new IOException(
                     directory
-                            + " isn't empty: a snapshot isn't mixed with other files. Nothing was"
-                            + " changed");
+                            + " is not empty. Nothing was changed. Restore the snapshot into an"
+                            + " empty or new directory.");
         }
         try {
             while (in.readByte() != 0) {
@@ -154,7 +164,7 @@ public final class FileSnapshot implements SnapshotSource {
             Directories.sync(directory);
         } catch (IOException | RuntimeException e) {
             try {
-                deleteBelow(directory);
+                deleteContents(directory);
                 if (isNew) {
                     Files.delete(directory);
                 }
@@ -165,16 +175,14 @@ public final class FileSnapshot implements SnapshotSource {
         }
     }
 
-    /**
-     * Returns whether it wasn't there; its name, and those of parents that weren't, are durable.
-     */
-    private static boolean makeDurably(Path directory) throws IOException {
+    /** Durably creates a directory and its missing parents. Returns false if it already exists. */
+    private static boolean createDurably(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return false;
         }
         Path parent = directory.getParent();
         if (parent != null) {
-            makeDurably(parent);
+            createDurably(parent);
         }
         Files.createDirectory(directory);
         if (parent != null) {
@@ -189,14 +197,15 @@ public final class FileSnapshot implements SnapshotSource {
         try {
             file = root.resolve(name).normalize();
         } catch (InvalidPathException e) {
-            throw new IOException("no file in " + root + " can have such a name", e);
+            throw new IOException(
+                    "the snapshot contains a file name that is invalid in " + root, e);
         }
         if (name.isEmpty() || !file.startsWith(root) || file.equals(root)) {
-            throw new IOException("'" + name + "' would not be below " + root);
+            throw new IOException("'" + name + "' in the snapshot is not a path inside " + root);
         }
         long length = in.readLong();
         if (length < 0) {
-            throw new IOException(file + " is said to have " + length + " bytes");
+            throw new IOException("the snapshot gives " + file + " a negative length: " + length);
         }
         Files.createDirectories(file.getParent());
         int checksum;
@@ -208,7 +217,7 @@ public final class FileSnapshot implements SnapshotSource {
             channel.force(true);
         }
         if (in.readInt() != checksum) {
-            throw new IOException(file + " isn't what was written to the snapshot");
+            throw new IOException(file + " does not match its checksum in the snapshot");
         }
         for (Path at = file.getParent(); at != null && !at.equals(root); at = at.getParent()) {
             Directories.sync(at);
@@ -224,7 +233,7 @@ public final class FileSnapshot implements SnapshotSource {
         while (left > 0) {
             int read = in.read(buffer, 0, (int) Math.min(buffer.length, left));
             if (read < 0) {
-                throw new EOFException(file + " has " + left + " bytes less than it should");
+                throw new EOFException(file + " is " + left + " bytes shorter than expected");
             }
             out.write(buffer, 0, read);
             checksum.update(buffer, 0, read);
@@ -233,8 +242,8 @@ public final class FileSnapshot implements SnapshotSource {
         return (int) checksum.getValue();
     }
 
-    /** All that is below it, by name; a directory comes before what is in it. */
-    private static List<Path> below(Path directory) throws IOException {
+    /** Lists all descendants in name order, so that a directory precedes its contents. */
+    private static List<Path> descendants(Path directory) throws IOException {
         List<Path> paths = new ArrayList<>();
         for (Path entry : Directories.list(directory)) {
             if (!Directories.isLostAndFound(entry)) {
@@ -254,8 +263,9 @@ public final class FileSnapshot implements SnapshotSource {
         }
     }
 
-    private static void deleteBelow(Path directory) throws IOException {
-        for (Path path : below(directory).stream().sorted(Comparator.reverseOrder()).toList()) {
+    private static void deleteContents(Path directory) throws IOException {
+        for (Path path :
+                descendants(directory).stream().sorted(Comparator.reverseOrder()).toList()) {
             Files.delete(path);
         }
     }

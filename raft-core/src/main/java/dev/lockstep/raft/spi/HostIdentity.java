@@ -9,15 +9,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a host is, as its directory says and its handshakes tell.
+ * Identifies a host, its data directory and one boot (start) of that directory. It is stored in the
+ * directory and sent in handshakes.
  *
- * @param cluster the cluster that it belongs to
- * @param node its name there
- * @param incarnation drawn when the directory was first made
- * @param boot counts the starts of this directory from 1; durable before anything is sent
- * @param bootNonce drawn at this start, so that two copies of one directory can be told apart
- * @param earlierNonces those of the starts before, the latest first; of {@value #REMEMBERED} at
- *     most. They show whether a start that was seen belongs to this directory's past
+ * @param cluster the host's cluster
+ * @param node the host's node ID
+ * @param incarnation a random ID generated when the directory was created
+ * @param boot the number of this boot, counted from 1 and made durable before any message is sent
+ * @param bootNonce a random value generated for this boot, which distinguishes copies of one
+ *     directory
+ * @param earlierNonces the nonces of up to {@value #REMEMBERED} previous boots, most recent first.
+ *     They show whether a boot seen by a peer is part of this directory's history
  */
 public record HostIdentity(
         ClusterId cluster,
@@ -26,30 +28,30 @@ public record HostIdentity(
         long boot,
         long bootNonce,
         List<Long> earlierNonces) {
-    /** Of how many starts a directory remembers the nonces. */
+    /** The number of previous boot nonces that a directory retains. */
     public static final int REMEMBERED = 16;
 
     public HostIdentity {
         earlierNonces = List.copyOf(earlierNonces);
         if (earlierNonces.size() > REMEMBERED) {
             throw new IllegalArgumentException(
-                    "a host tells of at most "
+                    "earlierNonces must have at most "
                             + REMEMBERED
-                            + " earlier starts: "
+                            + " elements: "
                             + earlierNonces.size());
         }
     }
 
-    /** One that doesn't tell of earlier starts. */
+    /** Creates an identity without a boot history. */
     public HostIdentity(
             ClusterId cluster, NodeId node, UUID incarnation, long boot, long bootNonce) {
         this(cluster, node, incarnation, boot, bootNonce, List.of());
     }
 
-    /** The next start of the same directory. */
+    /** Returns the identity for the next boot of this directory. */
     public HostIdentity next(long nonce) {
         List<Long> earlier = new ArrayList<>();
-        if (boot > 0) { // which was never told
+        if (boot > 0) { // boot 0 is never sent to a peer
             earlier.add(bootNonce);
             earlier.addAll(
                     earlierNonces.subList(0, Math.min(earlierNonces.size(), REMEMBERED - 1)));
@@ -57,68 +59,73 @@ public record HostIdentity(
         return new HostIdentity(cluster, node, incarnation, boot + 1, nonce, earlier);
     }
 
-    /** The same start, for who needs no more than to know it again. */
+    /** Returns this identity without its boot history, which is enough to recognize the boot. */
     public HostIdentity withoutPast() {
         return new HostIdentity(cluster, node, incarnation, boot, bootNonce);
     }
 
-    /** Whether both are starts of one directory, or of copies of it. */
+    /** Returns whether both identities belong to the same directory or to copies of it. */
     public boolean isOfSameDirectory(HostIdentity other) {
         return node.equals(other.node) && incarnation.equals(other.incarnation);
     }
 
     /**
-     * Why none of this start's messages may be taken by who has seen another one of the same
-     * directory: an earlier boot is {@code LOG_REVERTED}, and so is a later one of a directory that
-     * doesn't remember that start; the same boot with another nonce is a second process. Null when
-     * this is that start, or one that came after it.
+     * Checks this boot against one seen earlier. If they conflict, all messages from this boot must
+     * be rejected.
+     *
+     * @param seen a boot of the {@linkplain #isOfSameDirectory same directory}
+     * @return {@code null} if this is the same boot or a successor; {@code LOG_REVERTED} if it is
+     *     an earlier boot, or a later one with a different history; {@code WRONG_PEER} if it has
+     *     the same number but another nonce, which indicates a second process
      */
     public @Nullable Fault conflictWith(HostIdentity seen) {
-        assert isOfSameDirectory(seen) : this + " and " + seen;
-        if (boot > seen.boot ? mayComeAfter(seen) : isStartOf(seen)) {
+        assert isOfSameDirectory(seen) : this + " is not of the same directory as " + seen;
+        if (boot > seen.boot ? mayComeAfter(seen) : isSameBoot(seen)) {
             return null;
         }
-        String what = "node " + node + " comes in boot " + boot + " of directory " + incarnation;
+        String connection =
+                "node " + node + " connected with boot " + boot + " of directory " + incarnation;
         return boot != seen.boot
                 ? new Fault(
                         Fault.Code.LOG_REVERTED,
-                        what
+                        connection
                                 + ", whose boot "
                                 + seen.boot
                                 + (boot < seen.boot
                                         ? " was seen before"
-                                        : " was seen with another past")
-                                + ": an older copy took that directory's place, or is used"
-                                + " elsewhere. Votes and entries that the node confirmed since may"
-                                + " be missing from it, so none of its messages is taken. Stop it,"
-                                + " and start the node from its newest directory, or, when that is"
-                                + " lost, from an empty one, and replace it in its groups. If boot "
+                                        : " was seen with a different history")
+                                + ": an older copy has replaced the directory or is in use "
+                                + "elsewhere. The copy may lack votes and entries that the node"
+                                + " acknowledged, so its messages are rejected. Stop the node "
+                                + "and start it from its newest directory. If that is lost, "
+                                + "start it from an empty one and replace it in its groups. If "
+                                + "boot "
                                 + seen.boot
-                                + " runs and this was a late connection of an earlier process,"
-                                + " nothing is lost.")
+                                + " is running and this was a delayed connection from an "
+                                + "earlier process, nothing is lost.")
                 : new Fault(
                         Fault.Code.WRONG_PEER,
                         "two processes use node id "
                                 + node
                                 + ": "
-                                + what
+                                + connection
                                 + " with nonce "
                                 + Long.toHexString(bootNonce)
-                                + ", and another process came in the same boot "
+                                + ", and another process connected with the same boot "
                                 + seen.boot
                                 + " with nonce "
                                 + Long.toHexString(seen.bootNonce)
-                                + ". One of them runs on a copy of the other's directory, and each"
-                                + " lacks what the other confirmed, so no message of the one that"
-                                + " came later is taken. Stop the one that runs on the copy, and"
-                                + " delete the copy.");
+                                + ". One runs on a copy of the other's directory, and each "
+                                + "lacks what the other acknowledged, so messages from the "
+                                + "later one are rejected. Stop the process that runs on the "
+                                + "copy, and delete the copy.");
     }
 
-    private boolean isStartOf(HostIdentity seen) {
+    private boolean isSameBoot(HostIdentity seen) {
         return boot == seen.boot && bootNonce == seen.bootNonce;
     }
 
-    /** A start that is too long ago for this directory to remember may be of its past. */
+    /** A boot older than the retained nonces is assumed to be part of this directory's history. */
     private boolean mayComeAfter(HostIdentity seen) {
         long ago = boot - seen.boot;
         return ago > earlierNonces.size() || earlierNonces.get((int) ago - 1) == seen.bootNonce;

@@ -8,21 +8,24 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
 
 /**
- * The kinds of traffic between two hosts, the most urgent first. A transport keeps a queue with a
- * bound of its own for each, so that what is small and urgent neither waits behind what is large,
- * nor is refused since there is too much of that. Messages of one lane should stay in order; those
- * of different lanes may overtake each other, which the protocol bears as it bears any reordering.
+ * A class of traffic between two hosts, in descending order of priority. A transport keeps a
+ * separate bounded queue per lane, so that bulk data neither delays small, urgent messages nor
+ * causes their rejection.
+ *
+ * <p>Messages within a lane should stay in order. Messages in different lanes may overtake each
+ * other; the protocol tolerates any reordering.
  */
 public enum Lane {
-    /** Votes, heartbeats, acknowledgements, questions and their answers: all that is small. */
+    /** Votes, heartbeats, acknowledgements and other small messages. */
     CONTROL,
 
-    /** What carries commands and their answers. */
+    /** Messages that carry commands or their responses. */
     LOG,
 
-    /** Parts of snapshots. */
+    /** Snapshot chunks. */
     SNAPSHOT;
 
+    /** Returns the lane for a message. */
     public static Lane of(Message message) {
         if (message instanceof AppendEntries
                 || message instanceof ForwardProposal

@@ -11,201 +11,220 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The durable state of all replicas of one host, in one ordered log. {@link #replica}, {@link
- * #append} and {@link #sync} are called by one thread at a time; {@link #read} by any.
+ * Stores the durable state of all of a host's replicas in one ordered log. The host obtains the
+ * store from {@link Storage#open} and closes it.
+ *
+ * <h2>Threads</h2>
+ *
+ * <p>{@link #replica}, {@link #append}, {@link #sync} and the other methods that modify the log are
+ * called by one thread at a time, the <em>log thread</em>, and may block. {@link #read}, {@link
+ * #isCopy}, {@link #replicas} and {@link #holds} may be called concurrently from any thread.
+ *
+ * <h2>Durability and failures</h2>
+ *
+ * <p>The host acknowledges votes and entries as soon as {@link #sync} returns, so synced writes
+ * must survive a power loss. A {@link DiskFullException} is recoverable. After any other {@link
+ * IOException} from a write or sync, the store must reject all further writes.
  */
 public interface LogStore extends AutoCloseable {
-    /** Who this host is, in this boot. */
+    /** Returns the host's identity in the current boot. */
     HostIdentity identity();
 
     /**
-     * What is durable of the group's replica here. The first time it is asked for, the replica is
-     * made: its incarnation is drawn, of the wanted kind, and synced before this returns. Where the
-     * newest snapshot is ahead of the log, or the log holds another entry at its position, the log
-     * begins anew behind the snapshot, durably: a crash came between the two.
+     * Returns the durable state of a group's replica. If the replica does not exist, creates it
+     * with a random incarnation of the requested kind and syncs it before returning.
      *
-     * @param asWitness the kind of a replica that is made now; one that is there stays what it is
-     * @throws IOException when that sync fails, after which the store accepts nothing more
-     * @throws IllegalArgumentException when another group that lives here has the same {@link
-     *     GroupId#key}
+     * <p>A crash during snapshot installation can leave the latest snapshot ahead of the log, or in
+     * conflict with the entry at its index. In that case this method durably resets the log to
+     * start after the snapshot.
+     *
+     * @param group the group
+     * @param asWitness whether a new replica is a witness; ignored for an existing one
+     * @throws IOException if the sync fails
+     * @throws IllegalArgumentException if another stored group has the same {@link GroupId#key}
      */
     RecoveredReplica replica(GroupId group, boolean asWitness) throws IOException;
 
     /**
-     * Makes the replicas of these groups that aren't there yet, with one sync for all, so that
-     * {@link #replica} finds them. A store that does nothing here makes each when it is asked for.
+     * Creates any missing replicas of the given groups with a single sync. This is an optimization:
+     * the default does nothing, and {@link #replica} then creates them one by one.
      *
-     * @param asWitness which kind each is to be, by its group
-     * @throws IOException as {@link #replica}
+     * @param asWitness for each group, whether a new replica is a witness
+     * @throws IOException if the sync fails
      */
     default void makeReplicas(Map<GroupId, Boolean> asWitness) throws IOException {}
 
-    /** The same for a full replica. */
+    /** Calls {@link #replica(GroupId, boolean)} for a full replica. */
     default RecoveredReplica replica(GroupId group) throws IOException {
         return replica(group, false);
     }
 
     /**
-     * The replicas that this store keeps anything of, by group. One that has promised nothing and
-     * knows of no group counts as none. Any thread may call it.
+     * Returns the stored replicas, sorted by group. Omits a replica that has no term, vote, entries
+     * or bootstrap record, unless it was reset with a new incarnation. Thread-safe.
      */
     List<StoredReplica> replicas();
 
     /**
-     * Whether {@link #replicas} names a group of that {@link GroupId#key}. Any thread may call it,
-     * once for each group.
+     * Returns whether {@link #replicas} includes a group with the given {@link GroupId#key}.
+     * Thread-safe. It may be called once for every group, so it should be cheap.
      */
     default boolean holds(long group) {
         return replicas().stream().anyMatch(replica -> replica.group().key() == group);
     }
 
     /**
-     * Forgets a group's replica: its entries, its term and vote, and its snapshots. Its group may
-     * still count on it, so what {@link #replica} makes of the same group later is another replica,
-     * which says that it began anew. Called by whoever calls {@link #append}, which takes nothing
-     * of the group any more. Does nothing where nothing is kept of the group.
+     * Deletes a replica's entries, term, vote and snapshots, after which {@link #append} rejects
+     * its writes. Does nothing if the group is not stored. Called on the log thread.
      *
-     * @throws DiskFullException when there is no room to write that down. It is removed with the
-     *     next {@link #sync} then, unless a crash comes first; the same call may be made again
-     * @throws IOException when the disk fails; the store accepts nothing more
+     * <p>The group may still count on the deleted replica, so a later call to {@link #replica} must
+     * create a new incarnation with {@link RecoveredReplica#beganAnew} set.
+     *
+     * @throws DiskFullException if there is no space to record the removal. The next {@link #sync}
+     *     completes it unless a crash comes first, and the call may be retried
+     * @throws IOException if the disk fails
      */
     void remove(GroupId group) throws IOException;
 
     /**
-     * Takes one replica's changes, in order. They are durable after the next {@link #sync},
-     * together: either all of one write is found again after a crash, or none, or (never while
-     * acknowledged) a prefix of the log order.
+     * Appends one replica's changes, which become durable with the next {@link #sync}. After a
+     * crash, a synced write must be recovered in full. An unsynced write may be recovered in full,
+     * not at all, or as a prefix in log order.
      *
-     * @throws DiskFullException when there is no room for all of it; what was taken nevertheless
-     *     {@link #written} tells, and the rest may be appended again, or something else. What
-     *     brings no entries is refused only where not even the reserve has room for it
-     * @throws IllegalArgumentException when it doesn't fit to what the log holds of the group;
-     *     nothing of it was taken, and the store goes on
-     * @throws IOException when the disk fails; the store accepts nothing more
+     * @throws DiskFullException if the whole write does not fit. {@link #written} reports the part
+     *     that was accepted, and the caller may then append the rest or something else. A write
+     *     without entries is rejected only if the reserved space is also exhausted
+     * @throws IllegalArgumentException if the write is inconsistent with the group's log; nothing
+     *     was written, and the store remains usable
+     * @throws IOException if the disk fails
      */
     void append(ReplicaWrite write) throws IOException;
 
     /**
-     * Returns once all that was appended is durable.
+     * Blocks until all appended writes are durable.
      *
-     * @throws DiskFullException when there is no room for it; nothing was synced, and nothing of it
-     *     is lost either: the next call goes on with it
-     * @throws IOException when it may not be; the store accepts nothing more, and the sync is never
-     *     tried again, since a failed fsync leaves the disk's state unknown
+     * @throws DiskFullException if there is no space; nothing was synced or lost, and the next call
+     *     retries the pending writes
+     * @throws IOException if the writes may not be durable. The sync is never retried, because a
+     *     failed fsync leaves the disk's contents unknown
      */
     void sync() throws IOException;
 
-    /** Calls {@link LogStore#append}. */
+    /** A callback that appends further writes during a sync. */
     interface Appending {
         /**
-         * @throws IOException as {@link LogStore#append}
+         * Passes any waiting writes to {@link LogStore#append}.
+         *
+         * @throws IOException if appending fails
          */
         void append() throws IOException;
     }
 
     /**
-     * Returns once all is durable that was appended before the call.
+     * Blocks until all writes appended before this call are durable, optionally overlapping the I/O
+     * with further appends. The default calls {@link #sync()}.
      *
-     * @param meanwhile may append what comes next, so that the processor has something to do while
-     *     the disk has; that is durable after the next sync. Called once, in the calling thread, or
-     *     not at all, where the store finds that it isn't worth it
-     * @throws DiskFullException as {@link #sync()}
-     * @throws IOException as {@link #sync()}
+     * @param duringSync appends writes that become durable with the next sync. The store calls it
+     *     at most once, on the calling thread
+     * @throws DiskFullException as for {@link #sync()}
+     * @throws IOException as for {@link #sync()}
      */
-    default void sync(Appending meanwhile) throws IOException {
+    default void sync(Appending duringSync) throws IOException {
         sync();
     }
 
     /**
-     * After how many bytes of entries it is best to sync: what is more is rather appended
-     * meanwhile.
+     * Returns the preferred number of entry bytes per sync. The host appends further entries
+     * through {@link #sync(Appending)}. The default is unlimited.
      */
     default long bytesPerSync() {
         return Long.MAX_VALUE;
     }
 
     /**
-     * Reads appended entries, synced or not.
+     * Reads appended entries, whether synced or not. Thread-safe.
      *
-     * @param from the first index, which must be in the log
-     * @param maxBytes stop before the entry whose {@link Entry#weightBytes} would pass it; the
-     *     first always comes
-     * @return at least one entry, consecutive from {@code from}
-     * @throws IOException when the disk can't read them, or they are damaged (a named fault)
-     * @throws IllegalArgumentException when {@code from} isn't in the group's log
+     * @param group the group
+     * @param from the first index
+     * @param maxBytes the limit on the total {@link Entry#weightBytes}; the first entry is returned
+     *     even if it is larger
+     * @return one or more consecutive entries, starting at {@code from}
+     * @throws IOException if the entries are unreadable or corrupt; corruption is reported as a
+     *     {@code StorageException}
+     * @throws IllegalArgumentException if {@code from} is not in the group's log
      */
     List<Entry> read(GroupId group, long from, int maxBytes) throws IOException;
 
     /**
-     * Whether this may be an entry that the log holds, in the place of one that is damaged: index
-     * and term are the same, and so is the checksum, where that one's is known. May be called by
-     * any thread; doesn't block.
+     * Returns whether an entry can replace a corrupt one in the log: the index and term must match,
+     * and so must the checksum if it is known. Must be thread-safe and must not block. The default
+     * returns {@code true}.
      */
     default boolean isCopy(GroupId group, Entry entry) {
         return true;
     }
 
     /**
-     * Groups whose entries should soon be needed no more, since the log comes near its bound: each
-     * should take a snapshot and keep nothing behind it, who has most there first. A group isn't
-     * named again until more has been written or the log is full; most often none is. Called by
-     * whoever calls {@link #sync}.
+     * Returns the groups that should be compacted because the log is near its size limit, those
+     * that retain the most first. Each takes a snapshot and discards all entries up to it. A group
+     * is not returned again until more has been written or the log is full. Called on the log
+     * thread. The default returns none.
      */
     default List<GroupId> crowding() {
         return List.of();
     }
 
     /**
-     * What {@link #append} has taken of the group's replica, durable or not. Called by whoever
-     * calls that, after it was refused.
+     * Returns what {@link #append} has accepted for a replica, durable or not. Called on the log
+     * thread after a rejected append.
      */
     WrittenLog written(GroupId group);
 
     /**
-     * Why no entries should be appended until there is room on the disk; null while there is. What
-     * is appended all the same is taken as far as there is room. Called by whoever calls {@link
-     * #sync}.
+     * Returns the reason why the disk has no space for entries, or {@code null} (the default) if it
+     * has space. Entries appended anyway are accepted as far as they fit. Called on the log thread.
      */
     default @Nullable DiskFullException diskFull() {
         return null;
     }
 
     /**
-     * Looks whether there is room again. To be called now and then while {@link #diskFull}, by
-     * whoever calls {@link #sync}.
+     * Checks whether space has become available. Called periodically on the log thread while {@link
+     * #diskFull} is not {@code null}.
      *
-     * @throws IOException when the disk fails; the store accepts nothing more
+     * @throws IOException if the disk fails
      */
     default void lookForRoom() throws IOException {}
 
     /**
-     * Whether the log has come to its bound, so that no new proposals should be taken until groups
-     * were compacted. What is appended all the same is taken. Called by whoever calls {@link
-     * #sync}.
+     * Returns whether the log has reached its size limit. The host then rejects new proposals until
+     * groups are compacted, but the store must still accept appends. Called on the log thread. The
+     * default returns {@code false}.
      */
     default boolean isFull() {
         return false;
     }
 
     /**
-     * Whether the log is full, and the next {@link #sync} will do more of what makes it less full,
-     * so that it should be called soon though nothing is appended: a full log takes no proposals.
-     * Called by whoever calls {@link #sync}.
+     * Returns whether the log is full and another {@link #sync} would reclaim more space. The host
+     * then syncs soon even without appends, which a full log would otherwise wait for in vain.
+     * Called on the log thread. The default returns {@code false}.
      */
     default boolean isFreeing() {
         return false;
     }
 
-    /** What this host remembers of its peers, in the same place. */
+    /** Returns the durable record of peers' boots. The default is {@link PeerBoots#NONE}. */
     default PeerBoots peerBoots() {
         return PeerBoots.NONE;
     }
 
-    /** The snapshots of the same replicas. */
+    /** Returns the snapshot store for the same replicas. */
     SnapshotStore snapshots();
 
     /**
-     * Frees the place for another process. Syncs nothing: what wasn't synced was never promised.
+     * Releases the storage for use by another process. Does not sync, because unsynced writes were
+     * never acknowledged.
      */
     @Override
     void close() throws IOException;

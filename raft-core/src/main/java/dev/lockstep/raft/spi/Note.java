@@ -4,18 +4,18 @@ import dev.lockstep.raft.model.Payload;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A value that a {@link DurableStateMachine} keeps for the library beside its own state, under a
- * number. There is at most one under each.
+ * A key-value pair of Lockstep's metadata, which a {@link DurableStateMachine} stores with its own
+ * state. The number of stored notes is bounded by the number of session commands in a few snapshot
+ * intervals.
  *
- * @param key not negative; how many there are at a time is bounded by the commands of sessions
- *     between a few snapshots
- * @param value opaque, never empty: some tens of bytes, or the answers of a batch of commands. Null
- *     when what is kept under the key is to be removed
+ * @param key a non-negative key, which has at most one value
+ * @param value opaque, non-empty bytes, from a few dozen to the responses of one batch; or {@code
+ *     null} to remove the key
  */
 public record Note(long key, @Nullable Payload value) {
     public Note {
         if (key < 0) {
-            throw new IllegalArgumentException("a note's key is not negative: " + key);
+            throw new IllegalArgumentException("note key must not be negative: " + key);
         }
     }
 }

@@ -5,23 +5,22 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a host remembers of the starts of its peers, across its own: the latest one of each
- * directory. So a directory that was replaced by an older copy is noticed, as long as that copy is
- * from before the last start that was seen here.
+ * Durably records the latest boot seen of each peer's directory. This detects a directory that was
+ * replaced by a copy made before that boot.
  */
 @FunctionalInterface
 public interface PeerBoots {
-    /** Remembers nothing and takes everybody. */
-    PeerBoots NONE = (peer, verdict) -> verdict.accept(null);
+    /** An implementation that records nothing and accepts every peer. */
+    PeerBoots NONE = (peer, callback) -> callback.accept(null);
 
     /**
-     * Asks whether messages of that start of a peer may be taken. Never blocks; any thread may
-     * call.
+     * Checks and records a peer's boot. Must be thread-safe and must not block.
      *
-     * @param verdict called once, by any thread, maybe before this returns; must not block. Gets
-     *     null when it is durable that this start was seen, else why none of its messages may be
-     *     taken: {@code LOG_REVERTED} and {@code WRONG_PEER} as {@link HostIdentity#conflictWith}
-     *     says, {@code STORAGE_FAILED} when it could not be made durable
+     * @param peer the identity from the peer's handshake
+     * @param callback called exactly once, on any thread and possibly before this method returns;
+     *     it must not block. It receives {@code null} once the boot is durably recorded. Otherwise
+     *     it receives the reason to reject the peer's messages: a fault from {@link
+     *     HostIdentity#conflictWith}, or {@code STORAGE_FAILED} if the boot could not be recorded
      */
-    void meet(HostIdentity peer, Consumer<@Nullable Fault> verdict);
+    void meet(HostIdentity peer, Consumer<@Nullable Fault> callback);
 }

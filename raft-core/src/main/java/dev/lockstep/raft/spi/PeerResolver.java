@@ -6,19 +6,21 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says where a node is reached now. It never says who a node is, which the node itself proves, nor
- * who belongs to a group, which the group's own log tells: a wrong answer costs a dial.
+ * Looks up the current address of a node. Identity comes from the handshake and membership from the
+ * group's log, so a wrong address only costs a failed connection attempt.
+ *
+ * <p>Implementations must be thread-safe and may block.
  */
 @FunctionalInterface
 public interface PeerResolver {
     /**
-     * Asked before each dial, by a thread that may wait; several may ask at once. Asked also for
-     * nodes that no configuration of this host names, once they have come, and for this host
-     * itself: at its start, and at each dial as long as it isn't known, since it tells the others.
+     * Returns a node's address. Called before each connection attempt, including for unlisted nodes
+     * that have connected to this host. It is also called for this host, which advertises its
+     * address: at startup, and on each attempt while that address is unknown.
      *
-     * @return a name or an IP address with a port; a name is looked up then. Null when it isn't
-     *     known: the node is dialled where it said that it is, if it did
-     * @throws IOException when it can't be found out now; as null, and the reason is logged
+     * @return a host name or IP address with a port, or {@code null} if unknown, in which case the
+     *     address that the node advertised, if any, is used
+     * @throws IOException if the lookup fails; this is logged and treated as {@code null}
      */
     @Nullable PeerAddress resolve(NodeId node) throws IOException;
 }

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Whom a host knows when it starts. Others may come later.
+ * The nodes that a host knows at startup. Others may connect later.
  *
- * @param nodes the host itself and those that it dials, each once
- * @param resolver says where each of them is now
+ * @param nodes the host itself and the nodes that it connects to, without duplicates
+ * @param resolver looks up their current addresses
  */
 public record Peers(List<NodeId> nodes, PeerResolver resolver) {
     public Peers {
@@ -21,7 +21,11 @@ public record Peers(List<NodeId> nodes, PeerResolver resolver) {
         }
     }
 
-    /** Nodes whose addresses don't change; the names in them may, as they are looked up anew. */
+    /**
+     * Returns peers with fixed addresses. Host names are still resolved for each connection.
+     *
+     * @throws IllegalArgumentException if a node is listed twice
+     */
     public static Peers at(List<PeerAddress> addresses) {
         Map<NodeId, PeerAddress> byNode = new HashMap<>();
         addresses.forEach(address -> byNode.put(address.node(), address));

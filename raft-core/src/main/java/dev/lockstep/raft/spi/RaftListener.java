@@ -10,122 +10,130 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears what happens to the groups of a host. Called on the event loops that own the groups, by one
- * at a time, but for {@link #loopStalled}: return at once, block never.
+ * Receives events from a host and its groups. All methods do nothing by default.
+ *
+ * <p>Except for {@link #loopStalled}, methods are called on the core loops, one call at a time.
+ * They must return quickly and must not block. Exceptions are caught and logged.
  */
 public interface RaftListener {
     /**
-     * A replica of this host plays another part, or learned of another leader or term.
+     * Called when a local replica's role, term or known leader changes.
      *
-     * @param leader the leader of that term, as far as known here
+     * @param leader the leader of that term, or {@code null} if unknown
      */
     default void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {}
 
     /**
-     * A replica of this host leads its group, has committed an entry of its term, and has applied
-     * it: so its state machine has seen everything that any earlier leader acknowledged. Whoever
-     * does something only the leader may do begins here, not at {@link #roleChanged}.
+     * Called when a local replica is the leader and has applied an entry of its own term. Its state
+     * machine then reflects everything that earlier leaders acknowledged. Start leader-only work
+     * here, not in {@link #roleChanged}.
      *
-     * <p>What a deposed leader proposes to the group is forwarded to its successor, and applied. A
-     * command that must take effect in this leadership only carries the term, and {@link
-     * StateMachine#apply} refuses it where {@code command.position().term()} is another.
+     * <p>A deposed leader's proposals are forwarded to its successor and applied. If a command is
+     * valid in this term only, include the term in it and have {@link StateMachine#apply} reject it
+     * when {@code command.position().term()} differs.
      *
-     * @param term the fencing token: no two leaderships of a group have the same, and a later one
-     *     has a higher one. Give it to whatever you change outside of the group, which must refuse
-     *     a lower one than it has seen: this host may have been deposed already, and hear of it
-     *     later
+     * @param term a fencing token, unique to this leadership and higher than all earlier ones. This
+     *     host may already have been deposed without knowing it, so pass the term to external
+     *     resources and have them reject a lower term than they have seen
      */
     default void leadershipTaken(GroupId group, long term) {}
 
     /**
-     * That leadership is over, as far as this host knows by now; told once for each that was taken.
-     * Another host may have taken the next one before.
+     * Called once for each {@link #leadershipTaken}, when this host learns that the leadership has
+     * ended. Another host may already be the leader.
      */
     default void leadershipLost(GroupId group, long term) {}
 
     /**
-     * Another configuration is at the end of the log of a replica of this host, where it is in
-     * force, or it is known to be committed now. One that wasn't committed may be taken back: then
-     * the one before it is told again.
+     * Called when a local replica's latest configuration changes or becomes committed. If an
+     * uncommitted configuration is rolled back, the previous one is reported again.
      */
     default void configurationChanged(GroupId group, Configuration configuration) {}
 
     /**
-     * A replica of this host runs, but isn't the member that the group knows under its node's name,
-     * or waits for others before its group is founded; null when that is over.
+     * Called when a running replica is not the member that the group knows under this node ID, or
+     * is waiting for other nodes to bootstrap its group.
+     *
+     * @param fault the condition, or {@code null} when it has cleared
      */
     default void warned(GroupId group, @Nullable Fault fault) {}
 
-    /** A replica of this host stopped for good. */
+    /** Called when a local replica halts. It stays halted until it is closed and reopened. */
     default void halted(GroupId group, Fault fault) {}
 
-    /** A snapshot of this replica's state is durable; it holds everything up to that position. */
-    default void snapshotTaken(GroupId group, LogPosition at) {}
+    /** Called when a local snapshot, covering the log up to {@code position}, is durable. */
+    default void snapshotTaken(GroupId group, LogPosition position) {}
 
     /**
-     * No snapshot could be taken there: the state machine or the disk failed. The replica goes on,
-     * its log keeps growing, and it is tried again after as much log as lies between snapshots.
-     * Alert on it.
+     * Called when the state machine or the disk fails to produce a snapshot. The replica keeps
+     * running and retries after another snapshot interval. Its log keeps growing, so alert on this
+     * event.
      */
-    default void snapshotFailed(GroupId group, LogPosition at, Throwable why) {}
+    default void snapshotFailed(GroupId group, LogPosition position, Throwable cause) {}
 
-    /** This replica was so far behind that it took over another one's snapshot. */
-    default void snapshotInstalled(GroupId group, LogPosition at) {}
+    /** Called when a lagging local replica has installed another replica's snapshot. */
+    default void snapshotInstalled(GroupId group, LogPosition position) {}
 
     /**
-     * Replicas of a group that is led from this host have different hashes up to the same index.
-     * Who differs from a majority is stopped by itself; where there is no majority, nobody is.
+     * Called on the leader when replicas report different hashes for the same index. A replica that
+     * differs from a majority halts. If no majority agrees, none halts.
      *
-     * @param evidence what each replica reported
+     * @param evidence the hashes that each replica reported
      */
     default void statesDiffer(GroupId group, long index, String evidence) {}
 
     /**
-     * A group that is led from this host commits with the help of its witnesses from now on, since
-     * too few of its full replicas keep up, or needn't any more. Meanwhile what is committed is on
-     * fewer disks than usual. Alert on it.
+     * Called on the leader when it starts or stops relying on witnesses to commit because too few
+     * full replicas keep up. Commands committed meanwhile are on fewer disks than usual, so alert
+     * on this event.
      *
-     * @param now false too when this host doesn't lead any more
+     * @param active whether the leader now relies on witnesses; also {@code false} when it loses
+     *     leadership
      */
-    default void runsOnWitness(GroupId group, boolean now) {}
+    default void runsOnWitness(GroupId group, boolean active) {}
 
     /**
-     * This replica sleeps from now on, since nobody uses the group, or wakes ({@code
-     * RaftOptions.sleepAfter}).
-     */
-    default void sleeps(GroupId group, boolean now) {}
-
-    /**
-     * A host hasn't answered for about three election timeouts, or its connection broke and wasn't
-     * there again at once, so the replicas of this host that sleep and were led from there are
-     * woken. Where no replica sleeps, no host is watched.
+     * Called when an idle replica becomes quiescent or wakes. See {@code RaftOptions.sleepAfter}.
      *
-     * @param sleepers how many those are
+     * @param asleep whether the replica is now quiescent
      */
-    default void hostSuspected(NodeId host, int sleepers) {}
+    default void sleeps(GroupId group, boolean asleep) {}
 
     /**
-     * The disk of this host has no room for its log, or is read-only; null when that is over. Its
-     * replicas vote and answer meanwhile, but take no entries; leaders hand over to whoever has
-     * room. They go on by themselves. Alert on it.
+     * Called when a host is suspected to have failed, and the quiescent local replicas that it led
+     * are woken. A host is suspected after about three election timeouts without a response, or if
+     * its connection breaks and is not promptly restored. Hosts are monitored only while replicas
+     * are quiescent.
+     *
+     * @param wokenReplicas the number of replicas that are woken
+     */
+    default void hostSuspected(NodeId host, int wokenReplicas) {}
+
+    /**
+     * Called when the log's disk becomes full or read-only, and when it recovers. Meanwhile
+     * replicas vote and respond but accept no entries, and leaders transfer leadership to a voter
+     * with space. They resume automatically. Alert on this event.
+     *
+     * @param fault the condition, or {@code null} when it has cleared
      */
     default void diskFull(@Nullable Fault fault) {}
 
     /**
-     * A connection to or from {@code peer} (null: somebody unknown) was refused, by this host or by
-     * that one. {@code LOG_REVERTED} says that an older copy was put in the place of the directory
-     * of one of them: alert on it.
+     * Called when this host or a peer refuses a connection. Alert on {@code LOG_REVERTED}: it means
+     * that the directory of one of them was replaced by an older copy.
+     *
+     * @param peer the peer, or {@code null} if it was not identified
      */
     default void peerRefused(@Nullable NodeId peer, Fault fault) {}
 
     /**
-     * A loop of this host hasn't turned for longer than the host's stall timeout; what blocks it
-     * holds up everything behind it. Told once each time, and not again and again. Called, unlike
-     * the others, on the loop that ends futures or by whoever asks for the host's health, since the
-     * event loop may be the one that is blocked.
+     * Called once per stall when a loop has made no progress for the host's stall timeout. Because
+     * a core loop may be the one that is blocked, this method runs on the completion loop or on a
+     * thread that checks the host's health.
      *
-     * @param loop its name, such as {@code core}, {@code log} or {@code apply-0}
-     * @param stack what its thread does, one frame on each line
+     * @param loop the loop's name, such as {@code core}, {@code log} or {@code apply-0}
+     * @param stalledFor how long the loop has been blocked
+     * @param stack the stack trace of its thread, one frame per line
      */
-    default void loopStalled(String loop, Duration since, String stack) {}
+    default void loopStalled(String loop, Duration stalledFor, String stack) {}
 }

@@ -7,120 +7,132 @@ import dev.lockstep.raft.model.NotDone;
 import java.util.Set;
 
 /**
- * Hears how long things take in a host, and how often they happen. Times are of the host's {@link
- * Clock}, in nanoseconds. Called by the thread that did the thing, so by several at once: return at
- * once, block never. What it throws is caught, and said once.
+ * Receives a host's timings and counts. Durations are in nanoseconds of the host's {@link Clock}.
+ * All methods do nothing by default.
  *
- * <p>The first seven are the hops of a proposal, in their order (docs/architecture.md). Without
- * metrics no clock is read for any of them. Where each of thousands of entries a second would have
- * to be kept in mind, one at a time is: {@link #acknowledged} and {@link #committed} are samples.
+ * <p>Each method is called on the thread that did the work, so implementations must be thread-safe,
+ * return quickly and never block. Exceptions are caught and logged once.
+ *
+ * <p>The stages of a proposal are, in order: {@link #mailboxWaited}, {@link #batchStepped}, {@link
+ * #logWritten}, {@link #acknowledged}, {@link #committed}, {@link #applied} and {@link #completed}.
+ * To avoid tracking every entry, {@code acknowledged} and {@code committed} are sampled. See {@code
+ * docs/reference/metrics.md}.
  */
 public interface RaftMetrics {
-    /** Measures nothing. */
+    /** Disables metrics, including the clock reads for them. */
     RaftMetrics NONE = new RaftMetrics() {};
 
     /**
-     * The event loop came to its mailbox.
+     * Records that a core loop has started a batch of tasks.
      *
-     * @param nanos how long the first task of the batch has waited there
+     * @param nanos how long the first task waited in the mailbox
      */
     default void mailboxWaited(long nanos) {}
 
     /**
-     * The event loop has stepped a batch and let its effects leave.
+     * Records that a core loop has processed a batch and dispatched its effects.
      *
-     * @param replicas how many had something to do
+     * @param nanos the processing time
+     * @param replicas the number of replicas that had work
      */
     default void batchStepped(long nanos, int replicas) {}
 
     /**
-     * Writes of several replicas were appended and synced together.
+     * Records a group commit: writes that were appended and synced together.
      *
-     * @param waitNanos how long the first of them has waited for that to begin
-     * @param nanos to append and sync
-     * @param writes how many shared the sync
-     * @param bytes of their entries
+     * @param waitNanos how long the first write was queued
+     * @param nanos the time to append and sync
+     * @param writes the number of writes that shared the sync
+     * @param bytes the size of their entries
      */
     default void logWritten(long waitNanos, long nanos, int writes, long bytes) {}
 
     /**
-     * A follower has acknowledged entries to this leader: both ways of the network, the follower's
-     * turn and its disk. One message at a time is measured for each follower of a group.
+     * Records the time from sending entries to their acknowledgement: the network round trip and
+     * the follower's processing and sync. One message at a time is sampled per follower and group.
      */
     default void acknowledged(GroupId group, NodeId peer, long nanos) {}
 
-    /** A proposal that this leader appended is committed. One at a time is measured per group. */
+    /**
+     * Records the time from appending a proposal on the leader to its commit. One proposal at a
+     * time is sampled per group.
+     */
     default void committed(GroupId group, long nanos) {}
 
     /**
-     * The state machine has applied a batch of committed entries.
+     * Records that the state machine has applied a batch.
      *
-     * @param waitNanos until it came to them
+     * @param waitNanos how long the batch was queued
+     * @param nanos the time to apply it
+     * @param entries the number of entries
      */
     default void applied(GroupId group, long waitNanos, long nanos, int entries) {}
 
     /**
-     * A proposal of this host is done.
+     * Records that a proposal made on this host has succeeded.
      *
-     * @param nanos from the state machine's answer until the client's future had run what depends
-     *     on it
-     * @param totalNanos since it was proposed
+     * @param nanos the time from the state machine's response until the future's dependent stages
+     *     had run
+     * @param totalNanos the time since the proposal was made
      */
     default void completed(GroupId group, long nanos, long totalNanos) {}
 
-    /** A proposal of this host surely did nothing. */
-    default void proposalRefused(GroupId group, NotDone.Reason why) {}
+    /** Records that a proposal made on this host failed without taking effect. */
+    default void proposalRefused(GroupId group, NotDone.Reason reason) {}
 
-    /** A proposal of this host ended without a known outcome. */
+    /** Records that a proposal made on this host failed with an unknown outcome. */
     default void proposalUnknown(GroupId group) {}
 
-    /** Entries left for a follower. */
+    /** Records entries sent to a follower. */
     default void entriesSent(GroupId group, NodeId peer, int entries, long bytes) {}
 
-    /** A part of a snapshot left for another replica. */
+    /** Records a snapshot chunk sent to another replica. */
     default void snapshotSent(GroupId group, NodeId peer, long bytes) {}
 
-    /** A snapshot of this replica's state is durable. */
+    /** Records that a local snapshot has become durable. */
     default void snapshotTaken(GroupId group) {}
 
+    /** Records a failed attempt to take a snapshot. */
     default void snapshotFailed(GroupId group) {}
 
-    /** This replica took over another one's snapshot. */
+    /** Records that a local replica has installed another replica's snapshot. */
     default void snapshotInstalled(GroupId group) {}
 
-    /** This replica campaigns in a new term. */
+    /** Records that a local replica has started an election in a new term. */
     default void electionBegun(GroupId group) {}
 
     /**
-     * This replica has learned of another leader, or of the same one in another term.
+     * Records that a local replica has learned of a new leader, or of the same leader in a new
+     * term.
      *
-     * @param here whether it is this host
+     * @param local whether this host is the leader
      */
-    default void leadershipChanged(GroupId group, boolean here) {}
+    default void leadershipChanged(GroupId group, boolean local) {}
 
     /**
-     * The group has a configuration with just these nodes, learners included: nothing more is to be
-     * told of others.
+     * Reports the group's current members, including learners. Meters for other peers can be
+     * released.
      */
     default void membersChanged(GroupId group, Set<NodeId> nodes) {}
 
     /**
-     * A replica of this host stopped or is not what the group takes it for; or the disk is full.
+     * Records a fault: a replica has halted or is not the member that its group expects, or the
+     * disk is full.
      */
     default void faulted(Fault.Code code) {}
 
-    /** A connection was refused, by this host or by its peer. */
+    /** Records a connection refused by this host or by its peer. */
     default void peerRefused(Fault.Code code) {}
 
-    /** See {@link RaftListener#loopStalled}. */
+    /** Records a stalled loop. See {@link RaftListener#loopStalled}. */
     default void loopStalled(String loop) {}
 
-    /** Before anything else is told of the group. */
+    /** Reports that a group was opened. Precedes all other calls for the group. */
     default void groupOpened(GroupId group) {}
 
-    /** After that nothing more is told of the group, or what is late. */
+    /** Reports that a group was closed. Late measurements for it may still arrive. */
     default void groupClosed(GroupId group) {}
 
-    /** Nothing more is told. */
+    /** Reports that the host was closed. No further calls follow. */
     default void hostClosed() {}
 }

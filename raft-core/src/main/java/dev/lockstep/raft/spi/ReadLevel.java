@@ -3,66 +3,71 @@ package dev.lockstep.raft.spi;
 import java.time.Duration;
 
 /**
- * What a read promises. Every level sees committed commands only, each of them or none of what
- * follows it, so the state of one moment.
+ * The consistency level of a read. At every level, a read sees the state after some prefix of the
+ * committed log.
  *
- * <p>Whatever the level, an answer is a promise about the moment at which the read began: on its
- * way back it ages as any answer does.
+ * <p>Freshness is guaranteed relative to the start of the read. Newer writes may be committed
+ * before the caller receives the response.
  */
 public sealed interface ReadLevel {
     /**
-     * Sees every write that was acknowledged anywhere before the read began (§6.4). Needs a live
-     * quorum.
+     * Sees every write acknowledged on any host before the read began (ReadIndex, §6.4 of the Raft
+     * dissertation). Needs a round trip to a quorum. This is the default level.
      */
     ReadLevel LINEARIZABLE = new Linearizable();
 
     /**
-     * As {@link #LINEARIZABLE}, and as long as every clock keeps within {@code clockDriftPpm} of
-     * true time. With {@code leaseReads} on at the leader and at a quorum, the leader answers
-     * without asking anybody, since the others have promised to elect nobody for a while (§6.4.1);
-     * where it is off, or the leader has no lease, a quorum is asked.
+     * Gives the guarantee of {@link #LINEARIZABLE}, provided that every host's monotonic clock
+     * drifts by at most {@code clockDriftPpm}. If {@code leaseReads} is enabled on the leader and a
+     * quorum, followers promise not to vote for a while, and the leader skips the quorum round trip
+     * (§6.4.1). Without a valid lease, the read falls back to {@code LINEARIZABLE}.
      */
     ReadLevel LEASE = new Lease();
 
-    /** Sees what this replica has applied, which may be old. Needs nobody. */
+    /**
+     * Sees what this replica has applied, which may be arbitrarily stale. Contacts no other host.
+     */
     ReadLevel LOCAL = new Local();
 
     /**
-     * Sees at least the log up to an index, and waits for it, at the most until the proposal
-     * timeout. Needs nobody once this replica has applied it. A client that asks for the greatest
-     * index of its own earlier answers ({@link dev.lockstep.raft.model.Stamped}) sees its own
-     * writes and never goes back, whichever replica it asks: sequential consistency.
+     * Returns a level that sees the log up to at least the given index. The read waits, for at most
+     * {@code proposalTimeout}, until this replica has applied that index, and needs no other host
+     * after that.
      *
-     * @throws IllegalArgumentException when the index is negative
+     * <p>A client that passes the highest {@link dev.lockstep.raft.model.Stamped} index that it has
+     * received gets sequential consistency on any replica: it reads its own writes and never sees
+     * an older state.
+     *
+     * @throws IllegalArgumentException if the index is negative
      */
     static ReadLevel sequential(long atLeastIndex) {
         return new Sequential(atLeastIndex);
     }
 
     /**
-     * Sees every write that was acknowledged anywhere longer than {@code bound} before the read
-     * began, by the monotonic clock of this host. The replica remembers when it last asked the
-     * leader what is committed; while that is recent enough it needs nobody, else it asks anew, as
-     * {@link #LINEARIZABLE} does, and one question serves all. No other clock matters, so the bound
-     * is wrong by this host's clock rate alone; a host that was suspended with its monotonic clock
-     * stopped measures too little.
+     * Returns a level that sees every write acknowledged more than {@code bound} before the read
+     * began. If the replica obtained the leader's commit index recently enough, it reads locally.
+     * Otherwise it asks again as for {@link #LINEARIZABLE}, with one request for all waiting reads.
      *
-     * @throws IllegalArgumentException when the bound is negative or above 365 days
+     * <p>The bound depends only on the rate of this host's monotonic clock. It can be exceeded if
+     * the host is suspended while that clock is stopped.
+     *
+     * @throws IllegalArgumentException if the bound is negative or longer than 365 days
      */
     static ReadLevel boundedStaleness(Duration bound) {
         return new BoundedStaleness(bound);
     }
 
-    /** {@link #LINEARIZABLE}. */
+    /** The type of {@link #LINEARIZABLE}. */
     record Linearizable() implements ReadLevel {}
 
-    /** {@link #LEASE}. */
+    /** The type of {@link #LEASE}. */
     record Lease() implements ReadLevel {}
 
-    /** {@link #LOCAL}. */
+    /** The type of {@link #LOCAL}. */
     record Local() implements ReadLevel {}
 
-    /** {@link #sequential}. */
+    /** The level returned by {@link #sequential}. */
     record Sequential(long atLeastIndex) implements ReadLevel {
         public Sequential {
             if (atLeastIndex < 0) {
@@ -72,14 +77,14 @@ public sealed interface ReadLevel {
         }
     }
 
-    /** {@link #boundedStaleness}. */
+    /** The level returned by {@link #boundedStaleness}. */
     record BoundedStaleness(Duration bound) implements ReadLevel {
-        private static final Duration MOST = Duration.ofDays(365);
+        private static final Duration MAX_BOUND = Duration.ofDays(365);
 
         public BoundedStaleness {
-            if (bound.isNegative() || bound.compareTo(MOST) > 0) {
+            if (bound.isNegative() || bound.compareTo(MAX_BOUND) > 0) {
                 throw new IllegalArgumentException(
-                        "bound must be between 0 and " + MOST + ": " + bound);
+                        "bound must be between 0 and " + MAX_BOUND + ": " + bound);
             }
         }
     }

@@ -9,17 +9,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What changes durably in one replica, in this order: founding, hard state, truncation, base,
- * copies, entries.
+ * A change to one replica's durable state. Its parts apply in this order: bootstrap record, hard
+ * state, truncation, base, copies, entries.
  *
- * @param group whose replica
- * @param founding the new one; null when it stays
- * @param hardState the new one; null when it stays
- * @param truncateFrom the first index to drop, with all after it; 0 when none is dropped
- * @param base the position before the first entry that is kept from now on, which the log holds
- *     unless it is empty by now; null when it stays. A snapshot at or behind it is durable
- * @param copies of entries that the log holds, to be read from now on instead of what is damaged
- * @param entries consecutive, following what is left of the log; maybe empty
+ * @param group the replica's group
+ * @param founding the new bootstrap record, or {@code null} if unchanged
+ * @param hardState the new hard state, or {@code null} if unchanged
+ * @param truncateFrom the first index of the suffix to discard, or 0 to discard none
+ * @param base the new position before the first retained entry, or {@code null} if unchanged. The
+ *     log contains this position unless it is now empty, and a snapshot at or after it is durable
+ * @param copies intact replacements for corrupt entries in the log
+ * @param entries consecutive entries to append to the remaining log; may be empty
  */
 public record ReplicaWrite(
         GroupId group,
@@ -29,7 +29,7 @@ public record ReplicaWrite(
         @Nullable LogPosition base,
         List<Entry> copies,
         List<Entry> entries) {
-    /** Without copies. */
+    /** Creates a write that repairs no entries. */
     public ReplicaWrite(
             GroupId group,
             @Nullable Founding founding,
@@ -40,7 +40,7 @@ public record ReplicaWrite(
         this(group, founding, hardState, truncateFrom, base, List.of(), entries);
     }
 
-    /** With the base as it is. */
+    /** Creates a write that repairs no entries and leaves the base unchanged. */
     public ReplicaWrite(
             GroupId group,
             @Nullable Founding founding,

@@ -6,8 +6,8 @@ import static dev.lockstep.raft.spi.SnapshotFormat.FRAME_HEAD_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.HEAD_FIXED_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.HEAD_SIZE_AT;
 import static dev.lockstep.raft.spi.SnapshotFormat.MAGIC;
-import static dev.lockstep.raft.spi.SnapshotFormat.MOST_FRAME_BYTES;
-import static dev.lockstep.raft.spi.SnapshotFormat.MOST_HEAD_BYTES;
+import static dev.lockstep.raft.spi.SnapshotFormat.MAX_FRAME_BYTES;
+import static dev.lockstep.raft.spi.SnapshotFormat.MAX_HEAD_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.VERSION;
 
 import dev.lockstep.raft.model.Fault;
@@ -27,22 +27,24 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and checks the bytes of one snapshot: each frame before any of its bytes are handed out,
- * and the file as a whole at {@link #finish}. Damage is a {@link StorageException} with {@code
- * SNAPSHOT_CORRUPT}, and one with {@code STORAGE_FAILED} is what can't be read. Used by one thread.
+ * Reads and verifies a snapshot written by {@link SnapshotWriter}. Each frame is verified before
+ * its bytes are returned, and {@link #finish} verifies the whole file.
+ *
+ * <p>Methods throw a {@link StorageException} with {@code SNAPSHOT_CORRUPT} for corruption, or
+ * {@code STORAGE_FAILED} for a read error. This class is not thread-safe.
  */
 public final class SnapshotReader {
     private final InputStream source;
-    private final String where;
+    private final String location;
     private final CRC32C file = new CRC32C();
     private final CRC32C part = new CRC32C();
     private final GroupId group;
     private final SnapshotMeta meta;
-    private final byte[] frame = new byte[FRAME_HEAD_BYTES + MOST_FRAME_BYTES + Integer.BYTES];
+    private final byte[] frame = new byte[FRAME_HEAD_BYTES + MAX_FRAME_BYTES + Integer.BYTES];
     private int frameAt;
     private int frameEnd;
 
-    /** The section of the frame at hand; {@link SnapshotFormat#END} behind the last. */
+    /** The section of the current frame, or {@link SnapshotFormat#END} after the last frame. */
     private int section;
 
     private long read;
@@ -50,21 +52,22 @@ public final class SnapshotReader {
     private @Nullable StorageException damage;
 
     /**
-     * Reads the head.
+     * Creates a reader and reads the header.
      *
-     * @param source gives every byte of the file; never closed here
-     * @param where for messages: what is read
+     * @param source the snapshot's bytes; the caller closes the stream
+     * @param location describes the source in error messages
+     * @throws IOException if the snapshot is unreadable, corrupt or of an unsupported version
      */
-    public SnapshotReader(InputStream source, String where) throws IOException {
+    public SnapshotReader(InputStream source, String location) throws IOException {
         this.source = source;
-        this.where = where;
+        this.location = location;
         byte[] fixed = new byte[HEAD_FIXED_BYTES];
         fill(fixed, 0, fixed.length);
         int size = ByteBuffer.wrap(fixed).getInt(HEAD_SIZE_AT);
         if (ByteBuffer.wrap(fixed).getLong() != MAGIC
                 || size < HEAD_FIXED_BYTES + Integer.BYTES
-                || size > MOST_HEAD_BYTES) {
-            throw damaged("this is no snapshot");
+                || size > MAX_HEAD_BYTES) {
+            throw corrupt("it does not start with a snapshot header");
         }
         byte[] head = new byte[size];
         System.arraycopy(fixed, 0, head, 0, fixed.length);
@@ -73,15 +76,15 @@ public final class SnapshotReader {
         part.update(head, 0, size - Integer.BYTES);
         ByteBuffer bytes = ByteBuffer.wrap(head);
         if (bytes.getInt(size - Integer.BYTES) != (int) part.getValue()) {
-            throw damaged("its head fails its checksum");
+            throw corrupt("its header fails its checksum");
         }
         int version = bytes.getInt(Long.BYTES);
         if (version != VERSION) {
             throw new StorageException(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            where
-                                    + " is of format version "
+                            location
+                                    + " has format version "
                                     + version
                                     + "; this version of Lockstep reads "
                                     + VERSION
@@ -94,13 +97,13 @@ public final class SnapshotReader {
             long timestampMillis = bytes.getLong();
             byte byReference = bytes.get();
             if (byReference != 0 && byReference != 1) {
-                throw new IllegalArgumentException("its state is in no known place");
+                throw new IllegalArgumentException("invalid by-reference flag: " + byReference);
             }
             byte[] name = new byte[bytes.get() & 0xff];
             bytes.get(name);
             group = GroupId.of(new String(name, StandardCharsets.US_ASCII));
             int membershipBytes = bytes.getInt();
-            if (membershipBytes > bytes.remaining()) { // before anything is allocated for it
+            if (membershipBytes > bytes.remaining()) { // check before allocating
                 throw new BufferUnderflowException();
             }
             byte[] membership = new byte[membershipBytes];
@@ -115,25 +118,25 @@ public final class SnapshotReader {
         } catch (BufferUnderflowException
                 | IllegalArgumentException
                 | NegativeArraySizeException e) {
-            throw damaged("its head makes no sense (" + e + ")");
+            throw corrupt("its header is malformed (" + e + ")");
         }
         nextFrame();
     }
 
     /**
-     * Reads a whole file and checks everything.
+     * Reads a whole snapshot and verifies its checksums, group and ID.
      *
-     * @return what it stands for
+     * @return the snapshot's metadata
      */
-    public static SnapshotMeta check(InputStream source, String where, GroupId group, SnapshotId id)
-            throws IOException {
-        return new SnapshotReader(source, where).finishAs(group, id);
+    public static SnapshotMeta check(
+            InputStream source, String location, GroupId group, SnapshotId id) throws IOException {
+        return new SnapshotReader(source, location).finishAs(group, id);
     }
 
     /**
-     * Reads on, and checks about so many bytes.
+     * Verifies and skips approximately the given number of bytes.
      *
-     * @return false when there are more
+     * @return whether the end has been reached
      */
     public boolean readOn(int bytes) throws IOException {
         long until = read + bytes;
@@ -144,62 +147,64 @@ public final class SnapshotReader {
     }
 
     /**
-     * As {@link #finish}, of a snapshot that must be a certain one.
+     * Calls {@link #finish} and verifies that the snapshot has the expected group and ID.
      *
-     * @return what it stands for
+     * @return the snapshot's metadata
      */
-    public SnapshotMeta finishAs(GroupId wantedGroup, SnapshotId wanted) throws IOException {
+    public SnapshotMeta finishAs(GroupId expectedGroup, SnapshotId expected) throws IOException {
         SnapshotId found = finish();
-        if (!found.equals(wanted) || !group.equals(wantedGroup)) {
-            throw damaged(
+        if (!found.equals(expected) || !group.equals(expectedGroup)) {
+            throw corrupt(
                     "it is "
                             + found
                             + " of group "
                             + group
                             + ", not "
-                            + wanted
+                            + expected
                             + " of "
-                            + wantedGroup);
+                            + expectedGroup);
         }
         return meta;
     }
 
+    /** Returns the group named in the header. */
     public GroupId group() {
         return group;
     }
 
+    /** Returns the metadata from the header. */
     public SnapshotMeta meta() {
         return meta;
     }
 
     /**
-     * The bytes of a section, none when it isn't there. Sections are read one after the other, in
-     * their order; what is not read of the ones before is skipped.
+     * Returns a stream of a section's bytes, which is empty if the section is absent. Sections must
+     * be read in order; unread bytes of earlier sections are skipped.
      */
-    public InputStream section(SnapshotSection wanted) throws IOException {
-        while (section != END && section < wanted.code()) {
+    public InputStream section(SnapshotSection expected) throws IOException {
+        while (section != END && section < expected.code()) {
             nextFrame();
         }
-        return new SectionStream(wanted.code());
+        return new SectionStream(expected.code());
     }
 
     /**
-     * Reads what is left, and checks the file as a whole.
+     * Reads the remaining bytes and verifies the whole file.
      *
-     * @return its name, as its bytes say
+     * @return the ID computed from the snapshot's contents
      */
     public SnapshotId finish() throws IOException {
         while (section != END) {
             nextFrame();
         }
         if (damage == null && hasMoreBytes()) {
-            throw damaged("bytes follow its end");
+            throw corrupt("unexpected bytes follow its trailer");
         }
         if (damage != null) {
             throw damage;
         }
         if (id == null) {
-            throw damaged("it has no end");
+            throw corrupt("its trailer is missing");
         }
         return id;
     }
@@ -208,13 +213,13 @@ public final class SnapshotReader {
         try {
             return source.read() >= 0;
         } catch (IOException e) {
-            throw unread(e);
+            throw readFailure(e);
         }
     }
 
     /**
-     * What was found to be damaged, or couldn't be read; whoever reads a section may have swallowed
-     * the exception.
+     * Returns the corruption or read error encountered so far, or {@code null}. Check this after
+     * passing a section to code that may swallow exceptions.
      */
     public @Nullable StorageException damage() {
         return damage;
@@ -228,15 +233,16 @@ public final class SnapshotReader {
             return;
         }
         int size = ByteBuffer.wrap(frame).getInt(1);
-        if (size < 1 || size > MOST_FRAME_BYTES) {
-            throw damaged("a frame of " + size + " bytes at offset " + (read - FRAME_HEAD_BYTES));
+        if (size < 1 || size > MAX_FRAME_BYTES) {
+            throw corrupt(
+                    "invalid frame length " + size + " at offset " + (read - FRAME_HEAD_BYTES));
         }
         fill(frame, FRAME_HEAD_BYTES, size + Integer.BYTES);
         int end = FRAME_HEAD_BYTES + size;
         part.reset();
         part.update(frame, 0, end);
         if (ByteBuffer.wrap(frame).getInt(end) != (int) part.getValue()) {
-            throw damaged("a frame fails its checksum before offset " + read);
+            throw corrupt("a frame fails its checksum before offset " + read);
         }
         file.update(frame, 0, end + Integer.BYTES);
         frameAt = FRAME_HEAD_BYTES;
@@ -252,14 +258,14 @@ public final class SnapshotReader {
         file.update(frame, 0, END_BYTES - Integer.BYTES);
         int checksum = (int) file.getValue();
         if (bytes != read || end.getInt(END_BYTES - Integer.BYTES) != checksum) {
-            throw damaged("the file fails its checksum");
+            throw corrupt("the file fails its checksum");
         }
         id = new SnapshotId(meta.position(), bytes, checksum);
     }
 
     private void fill(byte[] target, int from, int count) throws IOException {
         if (damage != null) {
-            throw damage; // where the source is now, nobody knows
+            throw damage; // the stream position is unknown after a failure
         }
         int got;
         try {
@@ -268,31 +274,31 @@ public final class SnapshotReader {
             damage = e;
             throw e;
         } catch (IOException e) {
-            throw unread(e);
+            throw readFailure(e);
         }
         read += got;
         if (got < count) {
-            throw damaged("it ends at offset " + read);
+            throw corrupt("it is truncated at offset " + read);
         }
     }
 
-    private StorageException damaged(String what) {
-        StorageException found = SnapshotFormat.damaged(where, what);
+    private StorageException corrupt(String problem) {
+        StorageException found = SnapshotFormat.corrupt(location, problem);
         damage = found;
         return found;
     }
 
-    private StorageException unread(IOException cause) {
+    private StorageException readFailure(IOException cause) {
         StorageException found =
                 new StorageException(
                         new Fault(
                                 Fault.Code.STORAGE_FAILED,
-                                where
-                                        + ": behind offset "
+                                location
+                                        + ": read failed after offset "
                                         + read
-                                        + " it can't be read: "
+                                        + ": "
                                         + cause.getMessage()
-                                        + ". It may be whole, and nothing of it is given up."),
+                                        + ". The snapshot may be intact and has been kept."),
                         cause);
         damage = found;
         return found;

@@ -1,12 +1,10 @@
 package dev.lockstep.raft.spi;
 
-/** The parts of a snapshot. The codes stand on disk and wire, ascending, and never change. */
+/** The sections of a snapshot, in file order. */
 public enum SnapshotSection {
-    /**
-     * What a replica keeps of the log beside the state machine: client sessions, hash of the log.
-     */
+    /** Lockstep's own replicated state: client sessions and the log hash. */
     REPLICATED(1),
-    /** What {@link SnapshotSource#writeTo} wrote. */
+    /** The bytes written by {@link SnapshotSource#writeTo}. */
     APPLICATION(2);
 
     private final byte code;
@@ -15,6 +13,7 @@ public enum SnapshotSection {
         this.code = (byte) code;
     }
 
+    /** Returns the code used on disk and on the wire. Codes never change. */
     public byte code() {
         return code;
     }

@@ -4,24 +4,25 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * The state of a {@link StateMachine} as it was when {@link StateMachine#snapshot} was called. It
- * is written later, once, by another thread, while the machine goes on: so it must not read what
- * the machine changes.
+ * The state of a {@link StateMachine} at the time of a {@link StateMachine#snapshot} call. Another
+ * thread writes it later, at most once, while commands continue to be applied. It must therefore
+ * not read data that the state machine modifies.
  */
 @FunctionalInterface
 public interface SnapshotSource {
     /**
-     * Writes all that {@link StateMachine#restore} needs. The stream is buffered; closing it is not
-     * needed.
+     * Writes everything that {@link StateMachine#restore} needs. If this method throws any
+     * exception, the snapshot is abandoned, the listener is notified, and the replica keeps
+     * running.
      *
-     * @throws IOException what {@code out} throws. Then, and when anything else is thrown, there is
-     *     no snapshot this time, the listener is told, and the replica goes on
+     * @param out a buffered stream, which need not be closed
+     * @throws IOException if writing fails
      */
     void writeTo(DataOutputStream out) throws IOException;
 
     /**
-     * Lets go of what it holds, such as a database's view. Called once, after {@link #writeTo} or
-     * instead of it, by the thread that calls that; not when the process ends before.
+     * Releases resources, such as a database read view. Called once on the writing thread, after
+     * {@link #writeTo} or instead of it, unless the process exits first.
      */
     default void close() {}
 }

@@ -11,78 +11,84 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshots of all replicas of one host. A snapshot is a file in the format of {@link
- * SnapshotWriter}; it is made aside and published as a whole: who lists them sees only those that
- * are complete, proven readable and durable, name included. What an earlier process left unfinished
- * is gone.
+ * Stores the snapshots of all of a host's replicas, in the format of {@link SnapshotWriter}.
  *
- * <p>Any thread may call any method, but for one group one thread at a time writes and one
- * receives. An {@link IOException} leaves the log untouched: there is no such snapshot then.
+ * <p>Snapshots are staged and then published atomically. {@link #list} returns only those that are
+ * complete, verified and durable, including their names. Unfinished snapshots of an earlier process
+ * are discarded.
+ *
+ * <p>Implementations must be thread-safe and may block. For each group, at most one thread writes
+ * and one receives at a time. An {@link IOException} affects only the snapshot concerned, never the
+ * log.
  */
 public interface SnapshotStore {
-    /** The published snapshots of a group, by ascending index. */
+    /** Returns a group's published snapshots in ascending index order. */
     List<SnapshotId> list(GroupId group) throws IOException;
 
     /**
-     * Makes and publishes one.
+     * Writes and publishes a snapshot.
      *
-     * @param content writes all sections; what it throws comes out of here, and nothing is
+     * @param content writes the sections. If it throws, the exception propagates and nothing is
      *     published
+     * @return the ID of the published snapshot
      */
     SnapshotId write(GroupId group, SnapshotMeta meta, Content content) throws IOException;
 
     /**
-     * Takes the next bytes of a snapshot of another host, behind those that were taken already; at
-     * offset 0 it begins anew, whatever was taken before.
+     * Appends a chunk of a snapshot from another host. A chunk at offset 0 discards any previous
+     * download for the group.
      *
-     * @throws IOException when the bytes don't continue what was taken, or can't be written
+     * @throws IOException if the chunk does not follow the bytes received so far, or cannot be
+     *     written
      */
     void receive(GroupId group, SnapshotId id, long offset, Payload bytes) throws IOException;
 
     /**
-     * Checks the next piece of a snapshot of which all bytes were taken, and behind the last one
-     * publishes it. A piece is small, since the parts of other groups' snapshots wait for it.
+     * Verifies the next part of a fully received snapshot, and publishes the snapshot after the
+     * last part. Each call should do little work, because other groups' chunks wait for it.
      *
-     * @return what the snapshot stands for once it is published; null while there are more pieces
-     * @throws dev.lockstep.raft.model.StorageException {@code SNAPSHOT_CORRUPT} when the whole file
-     *     isn't what {@code id} names; all of it is dropped then
-     * @throws IOException when not all of it was taken, or it can't be read or published
+     * @return the metadata once the snapshot is published, or {@code null} if more remains to be
+     *     verified
+     * @throws dev.lockstep.raft.model.StorageException with {@code SNAPSHOT_CORRUPT} if the file
+     *     does not match {@code id}; the download is discarded
+     * @throws IOException if the snapshot is incomplete, or cannot be read or published
      */
     @Nullable SnapshotMeta prove(GroupId group, SnapshotId id) throws IOException;
 
-    /** Deletes what was taken of a snapshot that isn't whole: no more of it comes. */
+    /** Discards a group's partially received snapshot. */
     void abandon(GroupId group) throws IOException;
 
     /**
-     * Reads a published snapshot from its beginning; {@link SnapshotReader} checks what comes.
+     * Opens a published snapshot. The caller verifies it with {@link SnapshotReader} and closes the
+     * stream.
      *
-     * @throws java.io.FileNotFoundException when there is none such
+     * @throws java.io.FileNotFoundException if the snapshot does not exist
      */
     InputStream open(GroupId group, SnapshotId id) throws IOException;
 
     /**
-     * A part of a published snapshot, to be sent.
+     * Reads a chunk of a published snapshot for sending.
      *
-     * @return the bytes from {@code offset} on, at most {@code maxBytes}; none at the end
-     * @throws java.io.FileNotFoundException when there is none such
+     * @return up to {@code maxBytes} bytes starting at {@code offset}; empty at the end of the file
+     * @throws java.io.FileNotFoundException if the snapshot does not exist
      */
     Payload read(GroupId group, SnapshotId id, long offset, int maxBytes) throws IOException;
 
-    /** Deletes the published snapshot of a position, if there is one. */
+    /** Deletes the published snapshot at a position, if it exists. */
     void delete(GroupId group, LogPosition position) throws IOException;
 
-    /**
-     * The published snapshot of a position turned out to be damaged: it isn't listed any more, and
-     * isn't erased.
-     */
+    /** Quarantines a corrupt snapshot: it is no longer listed, but its data is kept. */
     void setAside(GroupId group, LogPosition position) throws IOException;
 
-    /** Writes the sections of a snapshot. */
+    /** The contents of a snapshot that is being written. */
     @FunctionalInterface
     interface Content {
+        /** Writes all sections. The store calls {@link SnapshotWriter#finish} afterwards. */
         void writeTo(SnapshotWriter out) throws IOException;
 
-        /** Asked when all of it is durable: what isn't wanted any more isn't published. */
+        /**
+         * Returns whether the snapshot should still be published. Called once its data is durable.
+         */
         default boolean isWanted() {
             return true;
         }

@@ -5,7 +5,7 @@ import static dev.lockstep.raft.spi.SnapshotFormat.END_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.FRAME_HEAD_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.HEAD_SIZE_AT;
 import static dev.lockstep.raft.spi.SnapshotFormat.MAGIC;
-import static dev.lockstep.raft.spi.SnapshotFormat.MOST_FRAME_BYTES;
+import static dev.lockstep.raft.spi.SnapshotFormat.MAX_FRAME_BYTES;
 import static dev.lockstep.raft.spi.SnapshotFormat.VERSION;
 
 import dev.lockstep.raft.model.GroupId;
@@ -20,26 +20,26 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * Writes the bytes of one snapshot, in the format that every replica reads: head, sections, end.
- * Used by one thread.
+ * Writes one snapshot, consisting of a header, checksummed sections and a trailer, for {@link
+ * SnapshotReader} to read. This class is not thread-safe.
  */
 public final class SnapshotWriter {
-    /** A head's without name and membership. */
+    /** The header's size without the group name and membership. */
     private static final int HEAD_BYTES = 58;
 
     private final OutputStream target;
     private final SnapshotMeta meta;
     private final CRC32C file = new CRC32C();
     private final CRC32C part = new CRC32C();
-    private final byte[] frame = new byte[FRAME_HEAD_BYTES + MOST_FRAME_BYTES + Integer.BYTES];
+    private final byte[] frame = new byte[FRAME_HEAD_BYTES + MAX_FRAME_BYTES + Integer.BYTES];
     private int filled;
     private int section;
     private long written;
 
     /**
-     * Writes the head.
+     * Creates a writer and writes the header.
      *
-     * @param target gets every byte, in large pieces; never closed here
+     * @param target receives the bytes in large blocks; the caller syncs and closes it
      */
     public SnapshotWriter(OutputStream target, GroupId group, SnapshotMeta meta)
             throws IOException {
@@ -61,21 +61,21 @@ public final class SnapshotWriter {
     }
 
     /**
-     * The stream that fills a section. Sections are filled one after the other, in their order; a
-     * later one ends the one before.
+     * Ends the current section and returns a stream for the next. Sections must be written in
+     * order.
      *
-     * @throws IllegalArgumentException when this or a later section was begun already
+     * @throws IllegalArgumentException if this section or a later one has already been started
      */
     public OutputStream section(SnapshotSection next) throws IOException {
         if (next.code() <= section) {
-            throw new IllegalArgumentException(next + " comes too late");
+            throw new IllegalArgumentException("section " + next + " is repeated or out of order");
         }
         flushFrame();
         section = next.code();
         return new SectionStream(next.code());
     }
 
-    /** Writes the end. */
+    /** Writes the trailer and returns the snapshot's ID. */
     public SnapshotId finish() throws IOException {
         flushFrame();
         section = Integer.MAX_VALUE;
@@ -126,7 +126,7 @@ public final class SnapshotWriter {
         public void write(byte[] bytes, int from, int count) throws IOException {
             for (int done = 0; done < count; ) {
                 reserve();
-                int portion = Math.min(count - done, MOST_FRAME_BYTES - filled);
+                int portion = Math.min(count - done, MAX_FRAME_BYTES - filled);
                 System.arraycopy(bytes, from + done, frame, FRAME_HEAD_BYTES + filled, portion);
                 filled += portion;
                 done += portion;
@@ -137,7 +137,7 @@ public final class SnapshotWriter {
             if (code != section) {
                 throw new IOException("this section of the snapshot has ended");
             }
-            if (filled == MOST_FRAME_BYTES) {
+            if (filled == MAX_FRAME_BYTES) {
                 flushFrame();
             }
         }

@@ -6,60 +6,80 @@ import java.io.IOException;
 import java.util.OptionalLong;
 
 /**
- * What a group replicates. Every replica applies the same commands in the same order, so {@link
- * #apply} must depend on nothing but the state and the command: no clock (the command carries one),
- * no random number, no I/O whose answer may differ. All methods are called by one thread at a time,
- * each call seeing the ones before.
+ * The application state that a group replicates. Lockstep rebuilds it after a restart from the
+ * latest snapshot and the log. To persist the state yourself, for example in an embedded database,
+ * implement {@link DurableStateMachine}.
  *
- * <p>An exception from {@link #apply} halts this replica at that command, since skipping it would
- * make the replicas differ. Where the command is to blame that is every replica, and each again
- * after a restart, until the code is mended: refuse bad input in the answer, never by an exception.
- * One from {@link #query} fails that one read.
+ * <h2>Determinism</h2>
  *
- * <p>One that keeps its state durably itself, such as in an embedded database, is a {@link
- * DurableStateMachine}.
+ * <p>Every replica applies the same commands in the same order, so {@link #apply} must depend only
+ * on the state and the command. Do not use a clock (use {@link Command#timestampMillis}), random
+ * numbers, or I/O whose result can vary.
+ *
+ * <h2>Threads</h2>
+ *
+ * <p>An instance belongs to one replica. Its methods are called by one thread at a time, and each
+ * call happens-before the next, so they need no locking.
+ *
+ * <h2>Failures</h2>
+ *
+ * <p>An exception from {@link #apply} halts the replica, because skipping the command would make
+ * replicas diverge. If the command itself is the cause, every replica halts, and halts again after
+ * each restart until the code is fixed. <b>Reject invalid commands in the response, never by
+ * throwing.</b>
  */
 public interface StateMachine {
     /**
-     * Runs a committed command.
+     * Applies a committed command.
      *
-     * @return the answer for whoever proposed it
+     * @param command the command with its log position and timestamp
+     * @return the response for the proposer; {@link Payload#EMPTY} if there is nothing to return
      */
     Payload apply(Command command);
 
     /**
-     * A hash of the state, if the machine keeps one: equal on every replica that has applied the
-     * same commands. Asked for every {@code compareStateEvery} entries, in the loop that applies; a
-     * replica whose hash differs from that of a majority stops. Must not depend on the order of a
-     * hash table, an address or anything else that differs from one process to the next.
+     * Returns a hash of the state for divergence detection, or an empty value (the default) if
+     * there is none. Called on the apply thread every {@code compareStateEvery} entries. A replica
+     * whose hash differs from a majority's halts.
+     *
+     * <p>Replicas that have applied the same commands must return the same hash. It must not depend
+     * on hash table iteration order, object identity, or anything else that varies between
+     * processes.
      */
     default OptionalLong stateHash() {
         return OptionalLong.empty();
     }
 
-    /** Answers a question without changing anything. */
-    Payload query(Payload question);
+    /**
+     * Evaluates a query without modifying the state. An exception fails only this read.
+     *
+     * @param query the payload passed to {@code RaftGroup.read}
+     * @return the response
+     */
+    Payload query(Payload query);
 
     /**
-     * Takes hold of the whole state as it is now, so that the log before it can be dropped (§5.1).
-     * Returns soon, since nothing is applied meanwhile: with a copy, or with an immutable version;
-     * what takes long is done by the source, which is written by another thread. A state that is
-     * files is a {@link FileSnapshot}.
+     * Captures the current state so that the log up to this point can be discarded (§5.1 of the
+     * Raft dissertation). No commands are applied during this call, so return quickly with a copy
+     * or an immutable version. Leave serialization to the returned source, which runs on another
+     * thread. For state kept in files, use {@link FileSnapshot}.
      *
-     * <p>An exception leaves everything as it is: the listener is told, the log keeps growing, and
-     * it is tried again later.
+     * <p>If this method throws, the listener is notified, the log keeps growing, and the snapshot
+     * is retried later.
+     *
+     * @return the captured state, which Lockstep writes and closes
      */
     SnapshotSource snapshot();
 
     /**
-     * Becomes the state that a {@link #snapshot} of this or another replica held, in place of the
-     * present one. Called when the replica is opened, and when it is so far behind that the log
-     * between is gone.
+     * Replaces the entire state with a {@link #snapshot} taken on this replica or another. Called
+     * when the replica is opened, and when it lags so far that the entries it needs have been
+     * discarded.
      *
-     * <p>An exception halts this replica, since its state is not known any more.
+     * <p>An exception halts the replica, because its state is then unknown.
      *
-     * @param in what {@link SnapshotSource#writeTo} wrote, checked, and then its end
-     * @throws IOException what {@code in} throws
+     * @param in exactly the bytes that {@link SnapshotSource#writeTo} wrote, verified by checksum
+     * @throws IOException if reading fails
      */
     void restore(DataInputStream in) throws IOException;
 }

@@ -5,15 +5,17 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
 import java.io.IOException;
 
-/** A place where a host keeps its logs: a directory, in production. */
+/** The location of a host's durable state, usually a directory. */
 @FunctionalInterface
 public interface Storage {
     /**
-     * Takes the place for this process, recovers what it holds, and counts and syncs the new boot.
+     * Locks the storage for exclusive use, recovers its contents, and durably increments the boot
+     * number. Called on the thread that starts the host.
      *
-     * @throws StorageException with a named fault: another process has it, it is of another cluster
-     *     or node, it is damaged; nothing was changed
-     * @throws IOException when it can't be read or written
+     * @return the open store, which the caller must close
+     * @throws StorageException if the storage is in use, belongs to another cluster or node, or is
+     *     corrupt; nothing was changed
+     * @throws IOException if the storage cannot be read or written
      */
     LogStore open(ClusterId cluster, NodeId node) throws IOException;
 }

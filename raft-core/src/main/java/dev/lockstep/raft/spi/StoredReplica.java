@@ -4,11 +4,11 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * What a host's log keeps of one group, open or not.
+ * A summary of the data that a host's log holds for one group, whether open or not.
  *
- * @param group which one
- * @param replica who it is
- * @param entries how many are kept
- * @param bytes what they take in the log, which can't be freed without them
+ * @param group the group
+ * @param replica the local replica's ID
+ * @param entries the number of retained entries
+ * @param bytes the log space that cannot be reclaimed while those entries are retained
  */
 public record StoredReplica(GroupId group, ReplicaId replica, long entries, long bytes) {}

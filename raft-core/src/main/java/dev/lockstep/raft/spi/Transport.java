@@ -6,85 +6,101 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries envelopes between the hosts of one cluster. It may lose, delay and reorder them, delivers
- * each at most once (a proposal that is forwarded twice would be appended twice), and never alters
- * one: damage is found and counts as loss. It lets neither a vote nor a heartbeat wait behind, or
- * be refused for, what is large ({@link Lane}). Used by one host only.
+ * Carries messages between the hosts of a cluster. An instance belongs to one host, which starts
+ * and closes it.
+ *
+ * <p>A transport may lose, delay and reorder messages. It must:
+ *
+ * <ul>
+ *   <li>deliver each message at most once, because a duplicated forwarded proposal would be
+ *       appended twice;
+ *   <li>detect corrupt messages and drop them;
+ *   <li>keep bulk data from delaying or crowding out votes and heartbeats (see {@link Lane});
+ *   <li>support concurrent calls to {@link #send} and {@link #flush}.
+ * </ul>
  */
 public interface Transport extends AutoCloseable {
     /**
-     * Listens on this host's own address and keeps dialling the others, whoever is there yet. A
-     * node of the cluster that isn't among the peers may come later: it is dialled back, and told
-     * of as they are.
+     * Starts listening on this host's address and connecting to its peers, retrying in the
+     * background. If an unlisted node of the cluster connects, the transport connects back and
+     * reports it like any other peer.
      *
-     * @param identity who this host is; told in every handshake
-     * @param peers whom it knows, this host included
-     * @throws IOException when the address can't be listened on
+     * @param identity this host's identity, to send in every handshake
+     * @param peers the known nodes, including this host
+     * @param receiver receives messages and connection events
+     * @throws IOException if the address cannot be bound
      */
     void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException;
 
     /**
-     * The loop on which this transport calls its receiver, lent to run the cores, so that a message
-     * is stepped without a hand-off; null when there is none to lend. Valid after {@link #start},
-     * until {@link #close}.
+     * Returns the event loop on which the receiver is called, or {@code null} if the transport
+     * shares none. The host uses it as a core loop to avoid a thread hand-off per message. The
+     * transport owns the loop, which is valid from {@link #start} until {@link #close}.
      */
     @Nullable EventLoop loop();
 
     /**
-     * Queues the envelope; it leaves at the next {@link #flush}. Never blocks. Several threads of
-     * the host call it at the same time; what one of them sends to a node stays in order. If it
-     * throws, the envelope counts as lost.
+     * Queues a message for the next {@link #flush}. Must be thread-safe and must not block.
+     * Messages from one thread to one node stay in order within a {@link Lane}. If this method
+     * throws, the message is treated as lost.
      *
-     * @return false when it surely was not and will not be sent: no connection, or the queue of the
-     *     peer's {@link Lane} is full
+     * @return {@code false} only if the message was not and never will be sent, because there is no
+     *     connection or the lane's queue is full
      */
     boolean send(NodeId to, Envelope envelope);
 
     /**
-     * The largest message that {@link #send} takes, in bytes. A host whose commands or parts of
-     * snapshots may be larger doesn't start, since one that is appended and never sent would hold
-     * its group up for good.
+     * Returns the size in bytes of the largest message that {@link #send} accepts. The default is
+     * unlimited. A host does not start if its commands or snapshot chunks could be larger, because
+     * an entry that cannot be sent would block its group forever.
      */
     default long maxMessageBytes() {
         return Long.MAX_VALUE;
     }
 
-    /** Lets everything queued leave. Called by all who send, at the same time. */
+    /** Sends all queued messages. May be called by several threads at once. */
     void flush();
 
     /**
-     * Closes every connection and the listening socket, and waits until nothing calls the receiver
-     * any more.
+     * Closes all connections and the listening socket, and waits until the receiver is no longer
+     * being called.
      */
     @Override
     void close();
 
     /**
-     * What a transport tells its host. Called on the lent loop, or, when none is lent, from any
-     * thread.
+     * The host's callbacks. Call them on {@link Transport#loop}, or on any thread if that is {@code
+     * null}.
      */
     interface Receiver {
         /**
-         * Whom messages may be taken from: asked about each start of a peer that a connection
-         * shows, before anything that this one sends is taken. Asked for once.
+         * Returns the check that a peer's boot must pass before any of its messages are delivered.
+         * The transport calls this method once and uses the result for every handshake.
          */
         default PeerBoots peerBoots() {
             return PeerBoots.NONE;
         }
 
+        /** Delivers a message. */
         void received(Envelope envelope);
 
-        /** No more envelopes are at hand for now; comes after each batch of {@link #received}. */
+        /**
+         * Signals that no more messages are available for now. Must follow each batch of {@link
+         * #received} calls.
+         */
         void endOfBatch();
 
-        /** Envelopes can be sent to that node from now on. */
+        /** Signals that messages can now be sent to a peer. */
         void connected(NodeId peer);
 
+        /** Signals that messages can no longer be sent to a peer. */
         void disconnected(NodeId peer);
 
         /**
-         * A connection to or from that node, or from somebody unknown (null), was refused by one of
-         * the two sides.
+         * Signals that either side refused a connection.
+         *
+         * @param peer the peer, or {@code null} if it was not identified
+         * @param fault the reason
          */
         void refused(@Nullable NodeId peer, Fault fault);
     }

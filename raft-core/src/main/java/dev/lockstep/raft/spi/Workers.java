@@ -6,37 +6,40 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Where a host's event loops come from: threads in production, virtual time in simulation. */
+/** Creates a host's event loops: threads in production, or loops in virtual time in simulation. */
 @FunctionalInterface
 public interface Workers {
     /**
-     * @param name what the loop is for, part of its thread's name, such as {@code log}
-     * @return a new loop, which the caller closes
+     * Creates an event loop.
+     *
+     * @param name the loop's purpose, such as {@code log}, for use in its thread name
+     * @return a new loop, which the caller must close
      */
     EventLoop loop(String name);
 
     /**
-     * Whether a task can block its loop, so that it is worth to watch whether the loops turn. Not
-     * in simulation, where a task takes no time.
+     * Returns whether tasks can block a loop, so that the host should watch for stalls. The default
+     * is {@code true}; simulated tasks take no time.
      */
     default boolean canStall() {
         return true;
     }
 
     /**
-     * Lets the caller, who is in none of the loops, wait; in simulation the loops run meanwhile. An
-     * interrupt doesn't end that, and isn't lost.
+     * Waits for a future from outside the loops. In simulation, the loops run during the wait. An
+     * interrupt does not end the wait, but the interrupt status is preserved.
      *
-     * @return whether it was done, or had failed, in time
+     * @return whether the future completed, normally or exceptionally, within the timeout
      */
-    default boolean await(CompletableFuture<?> done, Duration atMost) {
-        long deadlineNanos = Clock.SYSTEM.nanoTime() + atMost.toNanos();
+    default boolean await(CompletableFuture<?> future, Duration timeout) {
+        long deadlineNanos = Clock.SYSTEM.nanoTime() + timeout.toNanos();
         boolean interrupted = false;
         try {
             while (true) {
                 try {
                     Object unused =
-                            done.get(deadlineNanos - Clock.SYSTEM.nanoTime(), TimeUnit.NANOSECONDS);
+                            future.get(
+                                    deadlineNanos - Clock.SYSTEM.nanoTime(), TimeUnit.NANOSECONDS);
                     return true;
                 } catch (ExecutionException e) {
                     return true;

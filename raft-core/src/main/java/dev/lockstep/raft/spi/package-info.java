@@ -1,6 +1,8 @@
 /**
- * What Lockstep asks of its surroundings and of the application: transport, log store, snapshot
- * store, state machine, listener, event loop and clock, each with what a failure of it means.
+ * Interfaces implemented by applications and plug-ins. Most applications implement only {@link
+ * dev.lockstep.raft.spi.StateMachine}. Storage, transport, listeners, metrics, event loops and
+ * clocks are pluggable too. Each interface states which threads call it and how failures are
+ * handled.
  */
 @NullMarked
 package dev.lockstep.raft.spi;

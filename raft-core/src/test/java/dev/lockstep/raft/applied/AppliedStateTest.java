@@ -39,7 +39,7 @@ class AppliedStateTest {
     }
 
     @Test
-    void anyDifferenceOfAnEntryChangesTheHashForGood() {
+    void anyDifferenceInAnEntryChangesAllLaterHashes() {
         Entry third = entry(2, 3, EntryKind.NO_OP, 7, Payload.EMPTY);
         long right = hashAfter(FIRST, SECOND, third).log();
         Entry[] wrong = {
@@ -65,7 +65,7 @@ class AppliedStateTest {
     }
 
     @Test
-    void aSavedStateGoesOnAsTheOneThatWasSaved() {
+    void restoredStateBehavesLikeTheOriginal() {
         AppliedState state = after(FIRST, SECOND);
         Entry open =
                 entry(1, 3, EntryKind.SESSION, 9, new SessionChange.Open(77, 10, 10, 10).encode());
@@ -99,7 +99,7 @@ class AppliedStateTest {
     }
 
     @Test
-    void bytesThatAreNoSavedStateAreRefused() {
+    void malformedSavedStateIsRejected() {
         Payload saved = after(FIRST, SECOND).save();
         byte[] longer = new byte[saved.size() + 1];
         System.arraycopy(saved.toByteArray(), 0, longer, 0, saved.size());
@@ -118,7 +118,7 @@ class AppliedStateTest {
     }
 
     @Test
-    void anEntryIsWantedForAnIdleSessionAndForTheSessionsTimeToGoOn() {
+    void expiryEntryIsNeededForIdleSessionsAndToAdvanceSessionTime() {
         AppliedState state = after(FIRST);
         assertThat(state.needsExpiry(1_000_000, 1)).as("there is no session").isFalse();
         state.apply(

@@ -44,7 +44,7 @@ class RenumberingTest {
     }
 
     @Test
-    void whatRanBeforeTheMoveRunsAfterItAndOnceOnly() {
+    void renumberedCommandsRunExactlyOnce() {
         SessionId early = new SessionId(1, 7);
         SessionId late = new SessionId(4, 8);
         List<Entry> before =
@@ -80,7 +80,7 @@ class RenumberingTest {
     }
 
     @Test
-    void positionsNeverGoBackNorBeyondTheLast() {
+    void negativeOffsetsAndOverflowAreRejected() {
         assertThatThrownBy(() -> new Renumbering(LogPosition.ZERO, -1, 0))
                 .isInstanceOf(IllegalArgumentException.class);
         Renumbering far = new Renumbering(LogPosition.ZERO, 0, Long.MAX_VALUE);

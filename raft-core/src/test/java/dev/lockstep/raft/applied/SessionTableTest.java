@@ -105,7 +105,7 @@ class SessionTableTest {
     }
 
     @Test
-    void theWatermarkNeverSinks() {
+    void watermarkNeverDecreases() {
         SessionId session = open(7);
         command(session, 5, 5, "e");
         command(session, 6, 1, "f"); // made before the client had its answer to 5, applied after
@@ -126,7 +126,7 @@ class SessionTableTest {
 
     /** Else the client's last answers stayed in every snapshot until the session ends. */
     @Test
-    void aClientThatProposesNothingMoreNeedsNoAnswerEither() {
+    void idleClientReleasesItsResponses() {
         SessionId session = open(7);
         long before = table.sizeBytes();
         for (int sequence = 1; sequence <= 50; sequence++) {
@@ -174,7 +174,7 @@ class SessionTableTest {
     }
 
     @Test
-    void anIndexAloneIsNoSession() {
+    void sessionIdRequiresAMatchingNonce() {
         SessionId session = open(7);
         SessionId other = new SessionId(session.index(), 8);
         assertThat(command(other, 1, 1, "a").outcome()).isEqualTo(Outcome.EXPIRED);
@@ -269,7 +269,7 @@ class SessionTableTest {
     }
 
     @Test
-    void bytesThatMakeNoSenseChangeNothing() {
+    void malformedEntriesChangeNothing() {
         open(7);
         long before = table.hash();
         for (String text : List.of("", "x", "y".repeat(17), "z".repeat(31))) {
@@ -314,7 +314,7 @@ class SessionTableTest {
 
     /** Random entries; a table that is replaced by its own copy now and then answers the same. */
     @Test
-    void aTableReadBackGoesOnAsTheOneThatWasWritten() {
+    void restoredTableBehavesLikeTheOriginal() {
         for (long seed = 1; seed <= 30; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             SessionTable kept = new SessionTable();

@@ -80,7 +80,7 @@ class MessageTest {
         assertThat(append(4, new LogPosition(2, 7)).lastIndex()).isEqualTo(7);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> append(4, new LogPosition(2, 7), entry(2, 9)))
-                .withMessage("COMMAND@2:9 can't follow 2:7 in an append of term 4");
+                .withMessage("COMMAND@2:9 cannot follow 2:7 in an append of term 4");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> append(4, new LogPosition(2, 7), entry(2, 8), entry(2, 8)));
         assertThatIllegalArgumentException()
@@ -91,7 +91,7 @@ class MessageTest {
     void termsInAnAppendNeverGoBackNorBeyondItsOwn() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> append(4, new LogPosition(3, 7), entry(2, 8)))
-                .withMessageContaining("can't follow 3:7");
+                .withMessageContaining("cannot follow 3:7");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> append(4, new LogPosition(3, 7), entry(4, 8), entry(3, 9)));
         assertThatIllegalArgumentException()
@@ -99,7 +99,7 @@ class MessageTest {
     }
 
     @Test
-    void anAppendShowsItsEndsOnly() {
+    void appendPrintsOnlyItsFirstAndLastEntry() {
         assertThat(append(4, LogPosition.ZERO))
                 .hasToString("AppendEntries(term=4, previous=0:0, entries=none, commit=0)");
         assertThat(append(4, LogPosition.ZERO, entry(1, 1), entry(1, 2), entry(4, 3)).toString())
@@ -107,7 +107,7 @@ class MessageTest {
     }
 
     @Test
-    void foundersAreTheSameInWhateverOrder() {
+    void orderOfInitialVotersIsIgnored() {
         FoundingState one = new FoundingState(List.of(NodeId.of("b"), NodeId.of("a")), null, false);
         assertThat(one.initialNodes()).containsExactly(NodeId.of("a"), NodeId.of("b"));
         assertThat(one.term()).isZero();

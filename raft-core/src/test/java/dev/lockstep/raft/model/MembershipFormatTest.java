@@ -34,7 +34,7 @@ class MembershipFormatTest {
     }
 
     @Test
-    void bytesBehindItAndOtherFormatsAreRefused() {
+    void trailingBytesAndUnknownFormatsAreRejected() {
         byte[] whole = MembershipFormat.encode(SAMPLE).toByteArray();
         byte[] longer = java.util.Arrays.copyOf(whole, whole.length + 1);
         assertThatIllegalArgumentException()

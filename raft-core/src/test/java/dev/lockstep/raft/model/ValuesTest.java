@@ -33,7 +33,8 @@ class ValuesTest {
                 .withMessageStartingWith("group id must have 1 to 64 characters, has 65: 'xxx");
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new ClusterId("a/b"))
-                .withMessage("cluster id may hold A-Z a-z 0-9 . _ - only, has '/' at 1: 'a/b'");
+                .withMessage(
+                        "cluster id may contain only A-Z a-z 0-9 . _ - but has '/' at 1: 'a/b'");
         assertThatIllegalArgumentException().isThrownBy(() -> NodeId.of("ä"));
         assertThat(NodeId.of("A-z_0.9")).hasToString("A-z_0.9");
         assertThat(GroupId.of("x".repeat(64)).name()).hasSize(64);
@@ -77,12 +78,15 @@ class ValuesTest {
         for (long[] bad : new long[][] {{0, 1}, {1, 0}, {-1, 1}, {1, -1}, {-1, -1}}) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> new LogPosition(bad[0], bad[1]))
-                    .withMessage("no log has a position with term %s and index %s", bad[0], bad[1]);
+                    .withMessage(
+                            "invalid log position: term %s and index %s"
+                                    + " must both be positive or both be 0",
+                            bad[0], bad[1]);
         }
     }
 
     @Test
-    void anEntryHasAPlace() {
+    void entryRequiresAValidPosition() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> new Entry(0, 1, EntryKind.COMMAND, 0, Payload.EMPTY))
                 .withMessageContaining("0:1");
@@ -124,7 +128,7 @@ class ValuesTest {
         assertThat(voted.withTerm(4)).isEqualTo(new HardState(4, null));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> voted.withTerm(3))
-                .withMessage("term would go from 3 to 3");
+                .withMessage("new term (3) must be greater than current term (3)");
         assertThatIllegalArgumentException().isThrownBy(() -> new HardState(-1, null));
         assertThatIllegalArgumentException().isThrownBy(() -> new HardState(0, a));
     }
@@ -155,7 +159,7 @@ class ValuesTest {
     }
 
     @Test
-    void longsAndTextsComeBack() {
+    void longsAndStringsRoundTrip() {
         for (long value : new long[] {0, 1, -1, Long.MIN_VALUE, Long.MAX_VALUE}) {
             assertThat(Payload.of(value).asLong()).isEqualTo(value);
         }
@@ -163,11 +167,11 @@ class ValuesTest {
         assertThat(Payload.of("grüße").asString()).isEqualTo("grüße");
         assertThatThrownBy(() -> Payload.of("abc").asLong())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessage("a long has 8 bytes, this payload 3");
+                .hasMessage("a long needs exactly 8 bytes, but this payload has 3");
     }
 
     @Test
-    void aPayloadShowsNoByteOutsideOfIt() {
+    void payloadChecksItsBounds() {
         byte[] shared = {9, 1, 2, 3, 9};
         Payload part = Payload.wrap(shared, 1, 3);
         assertThat(part.size()).isEqualTo(3);
@@ -213,7 +217,7 @@ class ValuesTest {
     }
 
     @Test
-    void nobodyHasTwoPartsInAMembership() {
+    void nodeHasOneRoleInAMembership() {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> Membership.ofVoters(List.of()))
                 .withMessage("a membership needs at least one voter");
@@ -249,7 +253,7 @@ class ValuesTest {
     }
 
     @Test
-    void foundingsAreTheSameCompleteOrNot() {
+    void bootstrapRecordsMatchWhetherCompleteOrNot() {
         Membership members = Membership.ofVoters(List.of(replica("a", 1)));
         Founding begun = new Founding(new UUID(1, 1), members, false);
         assertThat(begun.sameAs(begun.completed())).isTrue();

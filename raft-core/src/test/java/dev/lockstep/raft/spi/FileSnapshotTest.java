@@ -58,7 +58,7 @@ class FileSnapshotTest {
     }
 
     @Test
-    void theSameFilesComeOut() throws IOException {
+    void filesRoundTrip() throws IOException {
         Path from = checkpoint();
         Path to = temporary.resolve("a/b/restored");
         restore(write(FileSnapshot.of(from)), to);
@@ -83,12 +83,12 @@ class FileSnapshotTest {
         Path from = checkpoint();
         byte[] bytes = write(FileSnapshot.of(from));
         Map<String, String> before = contents(from);
-        assertThatThrownBy(() -> restore(bytes, from)).hasMessageContaining("isn't empty");
+        assertThatThrownBy(() -> restore(bytes, from)).hasMessageContaining("is not empty");
         assertThat(contents(from)).isEqualTo(before);
     }
 
     @Test
-    void whatIsCutShortOrChangedLeavesNothingBehind() throws IOException {
+    void truncatedOrCorruptSnapshotLeavesNoFiles() throws IOException {
         byte[] bytes = write(FileSnapshot.of(checkpoint()));
         Path to = temporary.resolve("restored");
         Random random = new Random(1);
@@ -99,7 +99,8 @@ class FileSnapshotTest {
         }
         byte[] changed = bytes.clone();
         changed[bytes.length / 2] ^= 1;
-        assertThatThrownBy(() -> restore(changed, to)).hasMessageContaining("isn't what was");
+        assertThatThrownBy(() -> restore(changed, to))
+                .hasMessageContaining("does not match its checksum");
         assertThat(to).doesNotExist();
     }
 
@@ -122,21 +123,21 @@ class FileSnapshotTest {
             Path to = temporary.resolve("inner/restored");
             assertThatThrownBy(() -> restore(bytes, to))
                     .as(name)
-                    .hasMessageContaining("would not be below");
+                    .hasMessageContaining("is not a path inside");
             assertThat(temporary.resolve("inner/evil")).doesNotExist();
             assertThat(temporary.resolve("evil")).doesNotExist();
         }
     }
 
     @Test
-    void aNameThatNoFileHasAndALengthBelowNothingAreRefused() throws IOException {
+    void invalidNameAndNegativeLengthAreRejected() throws IOException {
         Path to = Files.createDirectories(temporary.resolve("restored"));
         assertThatThrownBy(() -> restore(file("a\0b", 0), to))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("can have such a name");
+                .hasMessageContaining("file name that is invalid");
         assertThatThrownBy(() -> restore(file("a", -1), to))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("said to have -1 bytes");
+                .hasMessageContaining("negative length: -1");
         assertThat(to).as("it was there before").isEmptyDirectory();
         restore(file("a", 0), to);
         assertThat(to.resolve("a")).isEmptyFile();
@@ -147,7 +148,7 @@ class FileSnapshotTest {
         Path directory = checkpoint();
         Files.createSymbolicLink(directory.resolve("link"), directory.resolve("CURRENT"));
         assertThatThrownBy(() -> write(FileSnapshot.of(directory)))
-                .hasMessageContaining("link is no ordinary file");
+                .hasMessageContaining("link is not a regular file");
     }
 
     private Path link(String name, Path target) throws IOException {
@@ -162,7 +163,7 @@ class FileSnapshotTest {
         byte[] bytes = write(FileSnapshot.of(link("from", from)));
         restore(bytes, link);
         assertThat(contents(to)).hasSize(4).isEqualTo(contents(from));
-        assertThatThrownBy(() -> restore(bytes, link)).hasMessageContaining("isn't empty");
+        assertThatThrownBy(() -> restore(bytes, link)).hasMessageContaining("is not empty");
         restore(bytes, link.resolve("../data"));
         assertThat(contents(to.resolveSibling("data"))).isEqualTo(contents(from));
         assertThat(write(FileSnapshot.of(link.resolve("../data")))).isEqualTo(bytes);
@@ -196,7 +197,8 @@ class FileSnapshotTest {
         Path recovered =
                 Files.createFile(
                         Files.createDirectories(volume.resolve("lost+found")).resolve("#1"));
-        assertThatThrownBy(() -> restore(file("a", -1), volume)).hasMessageContaining("-1 bytes");
+        assertThatThrownBy(() -> restore(file("a", -1), volume))
+                .hasMessageContaining("negative length: -1");
         restore(file("a", 0), volume);
         FileSnapshot snapshot = FileSnapshot.ofOwn(volume);
         assertThat(write(snapshot)).isEqualTo(file("a", 0));
