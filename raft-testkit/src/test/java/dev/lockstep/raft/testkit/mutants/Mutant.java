@@ -13,44 +13,42 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A protocol with one wrong step: the production sources with a few texts replaced. Its file is
- * written like this:
+ * A deliberate bug, defined as text replacements in the production sources:
  *
  * <pre>
  * 3: a second vote in a term
  *
- * Any text: who got it wrong, and what goes wrong then.
+ * A free-form description.
  *
- * &#64; raft-core/src/main/java/dev/lockstep/raft/core/Voter.java
- * - core.hardState().mayVoteFor(from)
+ * &#64; path/from/the/repository/root/Source.java
+ * - hardState().mayVoteFor(from)
  * + true
  * </pre>
  *
- * Lines with a minus are found, those with a plus put in their place; a further minus after a plus
- * begins the next edit. White space between words and signs doesn't matter, so that a formatter may
- * break lines elsewhere. What is to be found must be there exactly once: a change of the source
- * that makes a mutant meaningless is told, and doesn't silently pass for one that is caught.
+ * <p>Plus lines replace the text of the minus lines; a minus after a plus starts the next edit.
+ * Whitespace between tokens is ignored. The text must occur exactly once, so that a source change
+ * cannot silently disable a mutant.
  *
- * @param id a number, and a letter where there are several of it
- * @param title of a few words, the wrong step
+ * @param id a number, followed by a letter for a variant
+ * @param title a short description of the bug
  */
 record Mutant(String id, String title, List<Edit> edits) {
     private static final Pattern HEADER = Pattern.compile("(\\d+[a-z]?): (\\S.*)");
     private static final Pattern TOKEN = Pattern.compile("\\w+|[^\\w\\s]");
 
-    /** One text of one file, named from the root of the repository, and what replaces it. */
+    /** One replacement in a file whose path is relative to the repository root. */
     record Edit(String file, String find, String replacement) {
         String applyTo(String source, String mutant) {
             Matcher place = pattern().matcher(source);
             if (!place.find()) {
                 throw new IllegalArgumentException(
-                        mutant + " finds nothing like this in " + file + ":\n" + find);
+                        mutant + " has no match in " + file + ":\n" + find);
             }
             int start = place.start();
             int end = place.end();
             if (place.find(start + 1)) {
                 throw new IllegalArgumentException(
-                        mutant + " finds this more than once in " + file + ":\n" + find);
+                        mutant + " matches more than once in " + file + ":\n" + find);
             }
             return source.substring(0, start) + replacement + source.substring(end);
         }
@@ -73,7 +71,7 @@ record Mutant(String id, String title, List<Edit> edits) {
         }
     }
 
-    /** All of a folder, in the order of their numbers. */
+    /** Reads all mutants in a folder, ordered by id. */
     static List<Mutant> in(Path folder) throws IOException {
         try (Stream<Path> files = Files.list(folder)) {
             List<Mutant> all =
@@ -144,7 +142,7 @@ record Mutant(String id, String title, List<Edit> edits) {
         return new Mutant(header.group(1), header.group(2), List.copyOf(edits));
     }
 
-    /** The changed sources, by their names from the root. */
+    /** Returns the mutated sources by path. */
     Map<String, String> applyTo(Path root) throws IOException {
         Map<String, String> changed = new LinkedHashMap<>();
         for (Edit edit : edits) {
@@ -157,7 +155,7 @@ record Mutant(String id, String title, List<Edit> edits) {
         return changed;
     }
 
-    /** Its number, without the letter. */
+    /** Returns the id without its variant letter. */
     int number() {
         return Integer.parseInt(id.replaceAll("\\D", ""));
     }

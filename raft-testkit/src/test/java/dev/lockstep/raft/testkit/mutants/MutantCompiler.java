@@ -18,8 +18,8 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Compiles mutants against the classes as they are, without the lints and checks of the build: a
- * wrong step may leave a variable unused.
+ * Compiles mutants against the existing classes. Lints are off, since a mutant may leave a variable
+ * unused.
  */
 final class MutantCompiler implements AutoCloseable {
     private final Path root;
@@ -28,8 +28,8 @@ final class MutantCompiler implements AutoCloseable {
     private final StandardJavaFileManager files;
 
     /**
-     * @param root of the repository
-     * @param classPath what the sources are compiled against
+     * @param root the repository root
+     * @param classPath the compile class path
      */
     MutantCompiler(Path root, String classPath) {
         this.root = root;
@@ -37,7 +37,8 @@ final class MutantCompiler implements AutoCloseable {
                 List.of("-classpath", classPath, "-proc:none", "-nowarn", "-implicit:none", "-g");
         this.javac = ToolProvider.getSystemJavaCompiler();
         if (javac == null) {
-            throw new IllegalStateException("this is a Java without compiler; run it with a JDK");
+            throw new IllegalStateException(
+                    "no Java compiler is available; run this command with a JDK");
         }
         this.files = javac.getStandardFileManager(null, Locale.ROOT, StandardCharsets.UTF_8);
     }
@@ -50,8 +51,8 @@ final class MutantCompiler implements AutoCloseable {
     }
 
     /**
-     * Compiles the modules that it changes, whole: others of their classes may hold copies of a
-     * changed constant, or call a changed method.
+     * Compiles all of each changed module, because other classes may inline a changed constant or
+     * call a changed method.
      */
     void compileModules(Mutant mutant, Path into) throws IOException {
         Map<String, String> changed = mutant.applyTo(root);

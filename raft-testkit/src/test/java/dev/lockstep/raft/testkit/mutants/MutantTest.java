@@ -58,16 +58,16 @@ class MutantTest {
         assertThat(edit.applyTo("rematch = index; match = index;", "mutant"))
                 .isEqualTo("rematch = index; index = match;");
         assertThatThrownBy(() -> edit.applyTo("matchIndex;", "mutant"))
-                .hasMessageContaining("nothing like this in A.java");
+                .hasMessageContaining("no match in A.java");
     }
 
     @Test
     void textThatIsThereTwiceOrNotAtAllIsRefused() {
         Edit edit = new Edit("A.java", "vote()", "true");
         assertThatThrownBy(() -> edit.applyTo("vote(); vote();", "mutant 3"))
-                .hasMessageContaining("mutant 3 finds this more than once in A.java");
+                .hasMessageContaining("mutant 3 matches more than once in A.java");
         assertThatThrownBy(() -> edit.applyTo("veto();", "mutant 3"))
-                .hasMessageContaining("mutant 3 finds nothing like this in A.java");
+                .hasMessageContaining("mutant 3 has no match in A.java");
     }
 
     @Test

@@ -12,20 +12,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The command {@code raft-testkit/mutants}: breaks the protocol in each known way, and shows which
- * test and which simulation seed notices.
+ * Implements {@code raft-testkit/mutants}, which reports the test and the seed that catch each
+ * mutant.
  */
 final class Mutants {
     private static final String USAGE =
             """
             usage: raft-testkit/mutants [options] [numbers]
-              numbers          which, like 3 9b 14-20; all of raft-testkit/mutants.d when none is given
-              --simulate-only  no tests, just simulation seeds
-              --tests-only     no simulation seeds
-              --budget M       core-minutes for the seeds of a mutant that no test catches; 60 unless set
-              --beside S       core-seconds for the seeds of a mutant that a test has caught; 30 unless set
-              --from N         the first seed; 1 unless set
-              --list           names them and runs nothing
+              numbers          Mutants to run, such as 3 9b 14-20. Default: all in raft-testkit/mutants.d.
+              --simulate-only  Run simulation seeds but no tests.
+              --tests-only     Run tests but no simulation seeds.
+              --budget M       CPU minutes of seeds for a mutant that no test catches. Default: 60.
+              --beside S       CPU seconds of seeds for a mutant that a test catches. Default: 30.
+              --from N         First seed. Default: 1.
+              --list           List the mutants without running them.
             """;
 
     private static final String ROW = "%4s  %-58s  %-66s %8s  %10s %6s %8s%n";
@@ -41,12 +41,12 @@ final class Mutants {
     private final List<String> wanted = new ArrayList<>();
     private final List<Row> rows = new ArrayList<>();
 
-    private record Row(Mutant mutant, Hunter.Trail tests, Hunter.Trail seeds) {
+    private record Row(Mutant mutant, MutantRunner.Result tests, MutantRunner.Result seeds) {
         boolean isCaught() {
             return tests.isCaught() || seeds.isCaught();
         }
 
-        /** What it took to know that the protocol is wrong. */
+        /** Returns the CPU time until the first failure. */
         double neededSeconds() {
             return tests.isCaught() ? tests.cpuSeconds() : tests.cpuSeconds() + seeds.cpuSeconds();
         }
@@ -61,6 +61,10 @@ final class Mutants {
     }
 
     private int run(String[] arguments) throws IOException, InterruptedException {
+        if (List.of(arguments).contains("--help")) {
+            out.print(USAGE);
+            return 0;
+        }
         try {
             read(arguments);
         } catch (IllegalArgumentException e) {
@@ -79,17 +83,16 @@ final class Mutants {
             mutants.forEach(mutant -> out.printf("%4s  %s%n", mutant.id(), mutant.title()));
             return 0;
         }
-        Hunter hunter = new Hunter(root, System.getProperty("java.class.path"));
+        MutantRunner hunter = new MutantRunner(root, System.getProperty("java.class.path"));
         try {
-            hunt(hunter, mutants);
+            evaluate(hunter, mutants);
         } catch (IllegalArgumentException | IllegalStateException e) {
             out.println(e.getMessage());
             return 2;
         }
         if (!hunter.failingWithout().isEmpty()) {
             out.println(
-                    "not counted, since they fail without any mutant, too: "
-                            + hunter.failingWithout());
+                    "ignored because they also fail without a mutant: " + hunter.failingWithout());
         }
         out.println(sum());
         return rows.stream().allMatch(Row::isCaught) ? 0 : 1;
@@ -106,7 +109,8 @@ final class Mutants {
                 case "--from" -> from = (long) number(arguments, ++i);
                 default -> {
                     if (!arguments[i].matches("\\d+[a-z]?|\\d+-\\d+")) {
-                        throw new IllegalArgumentException("what is '" + arguments[i] + "'?");
+                        throw new IllegalArgumentException(
+                                "unknown argument '" + arguments[i] + "'");
                     }
                     wanted.add(arguments[i]);
                 }
@@ -116,7 +120,7 @@ final class Mutants {
 
     private static double number(String[] arguments, int i) {
         if (i == arguments.length || !arguments[i].matches("\\d+(\\.\\d+)?")) {
-            throw new IllegalArgumentException(arguments[i - 1] + " wants a number");
+            throw new IllegalArgumentException(arguments[i - 1] + " requires a number");
         }
         return Double.parseDouble(arguments[i]);
     }
@@ -138,10 +142,10 @@ final class Mutants {
                                 });
     }
 
-    private void hunt(Hunter hunter, List<Mutant> mutants)
+    private void evaluate(MutantRunner hunter, List<Mutant> mutants)
             throws IOException, InterruptedException {
         for (Mutant mutant : mutants) {
-            mutant.applyTo(root); // before an hour's work ends with one that finds nothing
+            mutant.applyTo(root); // fail early if a mutant no longer applies
         }
         Path work = root.resolve("raft-testkit/target/mutants");
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
@@ -151,18 +155,18 @@ final class Mutants {
                 Path classes = work.resolve(mutant.id()).resolve("classes");
                 delete(classes.getParent());
                 compiler.compileModules(mutant, classes);
-                hunt(hunter, mutant, classes);
+                evaluate(hunter, mutant, classes);
             }
         }
     }
 
-    private void hunt(Hunter hunter, Mutant mutant, Path classes)
+    private void evaluate(MutantRunner hunter, Mutant mutant, Path classes)
             throws IOException, InterruptedException {
-        Hunter.Trail byTests = new Hunter.Trail(null, 0, 0);
+        MutantRunner.Result byTests = new MutantRunner.Result(null, 0, 0);
         if (tests) {
             byTests = hunter.byTests(mutant, classes);
         }
-        Hunter.Trail bySeeds = new Hunter.Trail(null, 0, 0);
+        MutantRunner.Result bySeeds = new MutantRunner.Result(null, 0, 0);
         if (seeds) {
             long budget = byTests.isCaught() ? besideSeconds : budgetSeconds;
             bySeeds = hunter.bySeeds(classes, from, budget);
@@ -181,7 +185,7 @@ final class Mutants {
         out.flush();
     }
 
-    private static String shown(Hunter.Trail trail) {
+    private static String shown(MutantRunner.Result trail) {
         return trail.by() == null ? "-" : trail.by();
     }
 

@@ -23,7 +23,7 @@ class MutantsTest {
         return Mutant.in(root.resolve("raft-testkit/mutants.d"));
     }
 
-    /** Its tests take seconds; others may be hunted for minutes, which is too long for a build. */
+    /** Protocol mutants are caught in seconds; others may take minutes, too long for a build. */
     private static boolean isOfProtocol(Mutant mutant) {
         return mutant.edits().stream()
                 .allMatch(edit -> edit.file().matches("raft-core/.*/raft/(core|quorum)/.*"));
@@ -58,8 +58,8 @@ class MutantsTest {
         long seed = Long.getLong("lockstep.seed", 1);
         System.out.println("mutant of -Dlockstep.seed=" + seed);
         List<Mutant> all = mutants().stream().filter(MutantsTest::isOfProtocol).toList();
-        Hunter hunter =
-                new Hunter(
+        MutantRunner hunter =
+                new MutantRunner(
                         root,
                         classPath
                                 + File.pathSeparator
@@ -67,7 +67,7 @@ class MutantsTest {
                                 + File.pathSeparator
                                 + root.resolve("raft-storage/target/test-classes"));
         Mutant mutant = all.get(new SplittableRandom(seed).nextInt(all.size()));
-        Hunter.Trail trail;
+        MutantRunner.Result trail;
         try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
             Path classes = folder.resolve("classes");
             compiler.compileModules(mutant, classes);

@@ -20,19 +20,18 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
 /**
- * Runs tests or simulation seeds until the first failure, in a process of its own, whose classes
- * may be a mutant's; {@link Hunter} starts it and reads what it prints. A wrong protocol may also
- * loop for ever, which a watch takes for a failure.
+ * The child process of {@link MutantRunner}: runs tests or seeds, usually against a mutant's
+ * classes, until the first failure. A watchdog counts an endless loop as a failure.
  */
-final class Hunt {
-    /** Begins each line that is meant for {@link Hunter}. */
+final class MutantProcess {
+    /** The prefix of lines that {@link MutantRunner} parses. */
     static final String MARK = "#hunt ";
 
     static final String AT = "at";
     static final String CAUGHT = "caught";
     static final String CLEAN = "clean";
 
-    /** No test class and no seed takes so long, unless it never ends. */
+    /** A test class or seed that exceeds this is assumed to loop forever. */
     private static final long LONGEST_CPU_SECONDS = 180;
 
     private static final OperatingSystemMXBean SYSTEM =
@@ -42,17 +41,14 @@ final class Hunt {
     private volatile String at = "the start";
     private volatile long atSince;
 
-    private Hunt(PrintStream out) {
+    private MutantProcess(PrintStream out) {
         this.out = out;
     }
 
-    /**
-     * Arguments: {@code tests CLASS…}, or {@code seeds FROM MOST CPU-SECONDS}, which runs seeds
-     * until so many were run or so much time was used.
-     */
+    /** Takes {@code tests CLASS...} or {@code seeds FIRST MAX-COUNT MAX-CPU-SECONDS}. */
     public static void main(String[] arguments) {
-        Hunt hunt = new Hunt(System.out);
-        System.setOut(System.err); // what tests print is none of the parent's business
+        MutantProcess hunt = new MutantProcess(System.out);
+        System.setOut(System.err); // keep test output out of the parent's input
         hunt.watch();
         List<String> rest = List.of(arguments).subList(1, arguments.length);
         if (arguments[0].equals("tests")) {
@@ -81,10 +77,7 @@ final class Hunt {
         @Override
         public void executionFinished(TestIdentifier test, TestExecutionResult result) {
             if (result.getStatus() == TestExecutionResult.Status.FAILED) {
-                caught(
-                        at.substring(at.lastIndexOf('.') + 1) + "." + nameOf(test),
-                        0,
-                        result.getThrowable().orElse(null));
+                caught(at + "#" + nameOf(test), 0, result.getThrowable().orElse(null));
             }
         }
 
@@ -127,7 +120,7 @@ final class Hunt {
         end(0);
     }
 
-    /** Neither what a test left running nor what a broken one holds may delay the end. */
+    /** Halts, so that leftover threads and shutdown hooks cannot delay the exit. */
     private void end(int status) {
         out.flush();
         Runtime.getRuntime().halt(status);
@@ -152,7 +145,7 @@ final class Hunt {
 
     private void look() {
         if (cpuSeconds() - atSince > LONGEST_CPU_SECONDS) {
-            say(CAUGHT, 1, at + ", which doesn't end");
+            say(CAUGHT, 1, at + ", which did not terminate");
             end(0);
         }
     }

@@ -1,0 +1,210 @@
+package dev.lockstep.raft.testkit.mutants;
+
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Runs tests and seeds against a mutant, and counts a failure only if the original code passes. */
+final class MutantRunner {
+    /** A process that prints nothing for this long is assumed to be stuck. */
+    private static final long SILENCE_SECONDS = 1_800;
+
+    private final Path root;
+    private final String classPath;
+    private final Map<String, Boolean> cleanWithout = new HashMap<>();
+
+    /**
+     * @param root the repository root
+     * @param classPath the tests and the code under test
+     */
+    MutantRunner(Path root, String classPath) {
+        this.root = root;
+        this.classPath = classPath;
+    }
+
+    /**
+     * The result of a search for a failure.
+     *
+     * @param by the test or seed that failed, or null if none did
+     * @param seeds the number of seeds run
+     * @param cpuSeconds the CPU time of all threads, including JVM startup
+     */
+    record Result(@Nullable String by, long seeds, double cpuSeconds) {
+        boolean isCaught() {
+            return by != null;
+        }
+    }
+
+    /** Runs the candidate tests until one fails. */
+    Result byTests(Mutant mutant, Path classes) throws IOException, InterruptedException {
+        List<String> tests = new CandidateTests(root).forMutant(mutant);
+        Path log = classes.resolveSibling("tests.log");
+        double used = 0;
+        while (true) {
+            List<String> arguments = new ArrayList<>(List.of("tests"));
+            arguments.addAll(tests);
+            Result trail = run(classes, arguments, log);
+            used += trail.cpuSeconds();
+            if (trail.by() == null) {
+                return new Result(null, 0, used);
+            }
+            String failed = trail.by().replaceFirst("(?s)[#,].*", "");
+            int at = tests.indexOf(failed);
+            if (at < 0) {
+                throw new IllegalStateException("the test process did not start; see " + log);
+            }
+            if (isClean(failed, List.of("tests", failed))) {
+                String shown = trail.by().substring(failed.lastIndexOf('.') + 1);
+                return new Result(shown.replaceFirst("#", "."), 0, used);
+            }
+            tests = tests.subList(at + 1, tests.size());
+        }
+    }
+
+    /** Runs consecutive seeds until one fails or the CPU budget is spent. */
+    Result bySeeds(Path classes, long from, long cpuSeconds)
+            throws IOException, InterruptedException {
+        Path log = classes.resolveSibling("seeds.log");
+        long next = from;
+        double used = 0;
+        while (true) {
+            Result trail = run(classes, seeds(next, Integer.MAX_VALUE, cpuSeconds - used), log);
+            used += trail.cpuSeconds();
+            next += trail.seeds();
+            long last = next - 1;
+            if (trail.by() == null || isClean("seed " + last, seeds(last, 1, Integer.MAX_VALUE))) {
+                return new Result(trail.by(), next - from, used);
+            }
+        }
+    }
+
+    private static List<String> seeds(long from, long most, double cpuSeconds) {
+        return List.of(
+                "seeds",
+                Long.toString(from),
+                Long.toString(most),
+                Long.toString((long) cpuSeconds));
+    }
+
+    /** Returns the tests and seeds that were ignored because they also fail without a mutant. */
+    SortedSet<String> failingWithout() {
+        TreeSet<String> failing = new TreeSet<>();
+        cleanWithout.forEach(
+                (what, clean) -> {
+                    if (!clean) {
+                        failing.add(what);
+                    }
+                });
+        return failing;
+    }
+
+    private boolean isClean(String what, List<String> arguments)
+            throws IOException, InterruptedException {
+        Boolean clean = cleanWithout.get(what);
+        if (clean == null) {
+            Path log = root.resolve("raft-testkit/target/mutants/without.log");
+            clean = !run(null, arguments, log).isCaught();
+            cleanWithout.put(what, clean);
+        }
+        return clean;
+    }
+
+    private Result run(@Nullable Path classes, List<String> arguments, Path log)
+            throws IOException, InterruptedException {
+        String path = classes == null ? classPath : classes + File.pathSeparator + classPath;
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-ea",
+                                "-Xmx1g",
+                                "-XX:+UseSerialGC",
+                                "-Xshare:auto",
+                                "-Dlogback.configurationFile="
+                                        + root.resolve(".mvn/logback-test.xml"),
+                                "-Dlockstep.log=OFF",
+                                "-cp",
+                                path,
+                                MutantProcess.class.getName()));
+        command.addAll(arguments);
+        Files.createDirectories(log.getParent());
+        Process process =
+                new ProcessBuilder(command)
+                        .directory(root.resolve("raft-testkit").toFile())
+                        .redirectError(log.toFile())
+                        .start();
+        Watchdog watch = new Watchdog(process);
+        watch.start();
+        String at = "the start";
+        double cpuSeconds = 0;
+        try (BufferedReader lines =
+                new BufferedReader(
+                        new java.io.InputStreamReader(
+                                process.getInputStream(), StandardCharsets.UTF_8))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                watch.heard();
+                if (!line.startsWith(MutantProcess.MARK)) {
+                    continue;
+                }
+                String[] fields = line.substring(MutantProcess.MARK.length()).split("\t", -1);
+                cpuSeconds = Double.parseDouble(fields[1]);
+                long count = Long.parseLong(fields[2]);
+                switch (fields[0]) {
+                    case MutantProcess.AT -> at = fields[3];
+                    case MutantProcess.CAUGHT -> {
+                        return new Result(fields[3], count, cpuSeconds);
+                    }
+                    case MutantProcess.CLEAN -> {
+                        return new Result(null, count, cpuSeconds);
+                    }
+                    default -> throw new IllegalStateException(line);
+                }
+            }
+        } finally {
+            watch.interrupt();
+            process.destroyForcibly();
+        }
+        // A mutant may also exhaust memory or deadlock.
+        return new Result(
+                at + ", where the process ended with " + process.waitFor(), 1, cpuSeconds);
+    }
+
+    private static final class Watchdog extends Thread {
+        private final Process process;
+        private volatile long heardNanos = System.nanoTime();
+
+        Watchdog(Process process) {
+            super("watch");
+            setDaemon(true);
+            this.process = process;
+        }
+
+        void heard() {
+            heardNanos = System.nanoTime();
+        }
+
+        @Override
+        public void run() {
+            try {
+                while (!process.waitFor(1, TimeUnit.SECONDS)) {
+                    if (System.nanoTime() - heardNanos > SILENCE_SECONDS * 1_000_000_000L) {
+                        process.destroyForcibly();
+                    }
+                }
+            } catch (InterruptedException e) {
+                return; // the process has reported its result
+            }
+        }
+    }
+}
