@@ -1,4 +1,6 @@
-/** A simulated cluster for tests: faults, checkers, and the production runtime in virtual time. */
+/**
+ * Provides test clusters, deterministic simulation with fault injection, and correctness checkers.
+ */
 module dev.lockstep.raft.testkit {
     requires transitive dev.lockstep.raft.core;
     requires transitive dev.lockstep.raft.storage;

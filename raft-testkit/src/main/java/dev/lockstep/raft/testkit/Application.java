@@ -8,34 +8,33 @@ import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.List;
 
 /**
- * What a run replicates: a state machine, what clients ask of it, and how their answers are judged.
+ * The application under test: its state machine, its client operations and the check of their
+ * results.
  *
- * @param <I> what clients ask for
- * @param <O> what they are answered
+ * @param <I> the operation type
+ * @param <O> the result type
  */
 interface Application<I, O> {
-    /** A state machine in its first state. */
+    /** Creates a state machine in its initial state. */
     StateMachine machine();
 
-    /** What a client asks for next. */
+    /** Draws a client's next operation. */
     I draw(SeededRandom random);
 
-    /** One of many commands that are proposed at once, so that most of them end as unknown. */
+    /** Draws a command for a burst of proposals, most of which end with an unknown outcome. */
     default I drawForFlood(SeededRandom random) {
         return draw(random);
     }
 
     boolean isRead(I input);
 
-    /**
-     * @param id another one for each call
-     */
+    /** Encodes an operation; {@code id} is unique to each call. */
     Payload encode(long id, I input);
 
     O decode(I input, Payload answer);
 
-    /** What to ask every replica in the end, since they must all say the same. */
-    List<Payload> questions();
+    /** Returns the queries that all replicas must answer identically at the end of a run. */
+    List<Payload> finalQueries();
 
     Verdict check(List<Operation<I, O>> history);
 }

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One thing that the nemesis does. All of a run are drawn before it begins, so that a run can be
- * repeated with some of them left out.
+ * One scheduled fault. All faults are drawn before a run starts, so that the run can be replayed
+ * with some of them omitted.
  *
- * @param number its place among all of its run, from 1
- * @param atNanos when
- * @param kind what
- * @param leader whether the victim is whoever leads then
- * @param victim the number of the machine that it befalls otherwise, from 0
- * @param lastsNanos how long it is down, cut, hung or slow
- * @param dice everything else that needs chance is drawn from it
+ * @param number the position in the run's schedule, starting at 1
+ * @param atNanos the virtual start time
+ * @param kind the kind of fault
+ * @param leader whether to target the leader, if there is one at that time
+ * @param victim the zero-based index of the machine to target otherwise
+ * @param lastsNanos the duration of the fault
+ * @param dice the seed for the fault's remaining random choices
  */
 record FaultAction(
         int number,
@@ -29,12 +29,12 @@ record FaultAction(
         long dice) {
     private static final double SECOND = 1e9;
 
-    /** Half of what befalls somebody befalls the leader, with whom most goes wrong. */
+    /** Faults are biased towards the leader, where they expose the most bugs. */
     private static final double LEADER_CHANCE = 0.4;
 
     private static final long MAX_LASTS_NANOS = 4_000_000_000L;
 
-    /** All that a plan asks for between two times, in order. */
+    /** Draws a plan's faults between two times, in time order. */
     static List<FaultAction> drawn(FaultPlan plan, SeededRandom seed, long from, long to) {
         List<FaultAction> drawn = new ArrayList<>();
         for (Map.Entry<FaultKind, Double> each : plan.meanSeconds().entrySet()) {

@@ -1,41 +1,53 @@
 package dev.lockstep.raft.testkit;
 
-/** What the nemesis of a run can do to a cluster. */
+/** Identifies a kind of fault that the simulator injects. */
 public enum FaultKind {
+    /** Kills a process; its unsynced writes survive. */
     KILL("kill", 0.5, 2, 15),
+    /** Cuts the power of one machine, which may lose unsynced writes. */
     POWER_LOSS("power loss", 0.5, 3, 20),
+    /** Cuts the power of all machines. */
     BLACKOUT("blackout", 0.4, 10, 40),
+    /** Kills a process or cuts its power at a random disk operation. */
     CRASH_IN_IO("crash in I/O", 0.5, 2, 15),
     FAILED_SYNC("failed sync", 0.4, 5, 30),
     FAILED_READ("failed read", 0.3, 5, 30),
     HUNG_DISK("hung disk", 0.3, 5, 30),
     PAUSE("pause", 0.5, 2, 15),
     PARTITION("partition", 0.4, 2, 15),
+    /** Cuts the link between two hosts that both still reach the others. */
     PARTIAL_PARTITION("partial partition", 0.4, 3, 15),
     ONE_WAY_CUT("one-way cut", 0.4, 2, 15),
+    /** Holds back the messages on some links without dropping them. */
     CLOG("clog", 0.4, 2, 15),
     SLOW_LINK("slow link", 0.4, 3, 15),
     DISCONNECT("disconnect", 0.4, 1, 10),
     CLOCK_JUMP("clock jump", 0.4, 1, 10),
+    /** Proposes a burst of commands. */
     FLOOD("flood", 0.4, 2, 10),
-    /** A leader is cut off and floods itself; so does the next one. */
-    DIVERGENCE("divergence", 0.5, 4, 15),
-    TRANSFER("transfer", 0.4, 2, 15),
     /**
-     * Voters are removed, demoted, added and promoted: of a minority, so that the rest can go on.
+     * Isolates a leader and floods it with proposals, and possibly its successors too, so that logs
+     * diverge.
      */
+    DIVERGENCE("divergence", 0.5, 4, 15),
+    /** Requests a leadership transfer. */
+    TRANSFER("transfer", 0.4, 2, 15),
+    /** Removes, demotes, adds or promotes members. Only a minority is affected. */
     MEMBER_CHANGE("member change", 0.3, 1, 8),
     /**
-     * One joins with an empty directory, maybe in the place of a member that is dead; or leaves.
+     * Adds a spare host with an empty directory, possibly replacing a dead member, or removes one.
      */
     SPARE_HOST("spare host", 1, 3, 15),
-    /** A member is removed, its directory emptied, and what lives there then is added. */
+    /** Removes a member, erases its data and adds it again as a new incarnation. */
     REBUILT_HOST("rebuilt host", 0.3, 6, 25),
     FULL_DISK("full disk", 0.3, 5, 30),
     READ_ONLY_DISK("read-only disk", 0.2, 5, 30),
-    /** Of the state in memory; found when replicas compare what they made of the log. */
+    /** Corrupts in-memory state, which replicas detect when they compare state hashes. */
     FLIPPED_BIT("flipped bit", 0.3, 5, 30),
-    /** From here on: damage, of which a machine may die for good. At most a minority has it. */
+    /**
+     * Flips a bit on disk. This and the following kinds destroy synced data and may disable a
+     * machine permanently, so they affect at most a minority.
+     */
     BIT_ROT("bit rot", 0.15, 8, 40),
     MISPLACED_WRITE("misplaced write", 0.15, 8, 40),
     WIPED_DISK("wiped disk", 0.1, 15, 60);
@@ -52,27 +64,30 @@ public enum FaultKind {
         this.mostMeanSeconds = mostMeanSeconds;
     }
 
-    /** The part of all seeds that have this fault. */
+    /** Returns the fraction of seeds that enable this fault. */
     double chance() {
         return chance;
     }
 
-    /** A seed that has it has it once in a time from this on average … */
+    /** Returns the lower bound of a seed's mean interval between these faults. */
     double leastMeanSeconds() {
         return leastMeanSeconds;
     }
 
-    /** … to this. */
+    /** Returns the upper bound of that interval. */
     double mostMeanSeconds() {
         return mostMeanSeconds;
     }
 
-    /** Whether it takes from a disk what had been synced, so that the machine may be lost. */
+    /** Returns whether the fault destroys synced data, so that the machine may never recover. */
     boolean damages() {
         return compareTo(BIT_ROT) >= 0;
     }
 
-    /** Whether it is drawn apart, so that it changes nothing else in the worlds of the seeds. */
+    /**
+     * Returns whether the fault is drawn from a separate random stream, which leaves the rest of a
+     * seed's plan unchanged.
+     */
     boolean changesHosts() {
         return this == SPARE_HOST || this == REBUILT_HOST;
     }

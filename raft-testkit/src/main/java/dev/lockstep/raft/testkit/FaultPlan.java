@@ -11,28 +11,28 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The world of one run: what goes wrong in it and how often, and how large or small everything is.
- * Each seed has some kinds of faults and not others, so that runs differ in kind (swarm testing): a
- * fault that is always there hides what its absence would show.
+ * Configures one simulation run: the cluster, the workload, and which faults occur how often. Each
+ * seed enables a different subset of faults (swarm testing), because a fault that is always present
+ * can hide bugs that appear only without it.
  *
- * @param nodes how many hosts
- * @param witness which of them, from 1, is a witness; 0 for none
- * @param spares how many more hosts there are, that have never run and may come to the group later
- * @param network how bad the network is
- * @param scheduling how busy the machines are
- * @param disk how slow the disks are
- * @param meanSeconds the mean time from one fault of a kind to the next, in the whole cluster; a
- *     kind that is missing never happens
- * @param maxDriftPpm how much too fast or slow a monotonic clock may be
- * @param lendsLoop whether the transport lends its loop, as the production one does
- * @param namesKeptInOrder whether disks journal their directories
- * @param copyOnWrite whether full disks refuse to write again what was written before, too
- * @param wireCodec whether each message goes through the production codec
- * @param upgrades whether hosts change between this version of the wire format and the next when
- *     they restart
- * @param ownState whether state machines keep their state durably themselves
- * @param traffic what clients do
- * @param options of the group, on every host
+ * @param nodes the initial number of hosts
+ * @param witness the number of the witness host, starting at 1, or 0 for none
+ * @param spares the number of additional, empty hosts that may join later
+ * @param network the network's latency and fault rates
+ * @param scheduling the task scheduling delays
+ * @param disk the disk latency
+ * @param meanSeconds the mean interval between faults of each kind, cluster-wide; an absent kind
+ *     never occurs
+ * @param maxDriftPpm the maximum drift of a monotonic clock, in parts per million
+ * @param lendsLoop whether the transport shares its event loop with the host, as in production
+ * @param namesKeptInOrder whether directory changes become durable in order, as with a journal
+ * @param copyOnWrite whether a full disk also rejects overwrites
+ * @param wireCodec whether each message passes through the production codec
+ * @param upgrades whether a restarting host may switch between the current wire format and a
+ *     simulated later one
+ * @param ownState whether state machines persist their own state
+ * @param traffic the client workload
+ * @param options the group's options on every host
  */
 public record FaultPlan(
         int nodes,
@@ -59,7 +59,7 @@ public record FaultPlan(
         meanSeconds = meanSeconds.isEmpty() ? Map.of() : new EnumMap<>(meanSeconds);
     }
 
-    /** Nothing goes wrong. */
+    /** Returns a plan without faults. */
     public static FaultPlan none(int nodes) {
         return new FaultPlan(
                 nodes,
@@ -80,7 +80,7 @@ public record FaultPlan(
                 options(500).build());
     }
 
-    /** The plan that belongs to a seed. */
+    /** Derives a plan from a seed. */
     public static FaultPlan of(SeededRandom seed) {
         SeededRandom random = seed.fork("plan");
         int odd = random.chance(0.7) ? 3 : 5;
@@ -90,7 +90,7 @@ public record FaultPlan(
                 : plan;
     }
 
-    /** The plan that belongs to a seed, for so many hosts. */
+    /** Derives a plan for the given number of hosts from a seed. */
     public static FaultPlan of(int nodes, SeededRandom seed) {
         SeededRandom random = seed.fork("world");
         SeededRandom ofHosts = seed.fork("hosts that come and go");
@@ -116,7 +116,7 @@ public record FaultPlan(
         return plan.sleeping(seed.fork("sleep"));
     }
 
-    /** The same world with other faults. */
+    /** Returns a copy with the given mean intervals between faults, in seconds. */
     public FaultPlan withFaults(Map<FaultKind, Double> meanSecondsOfEach) {
         return new FaultPlan(
                 nodes,
@@ -137,12 +137,12 @@ public record FaultPlan(
                 options);
     }
 
-    /** The same world, in which that host, from 1, is a witness. */
+    /** Returns a copy in which the given host, numbered from 1, is a witness. */
     public FaultPlan withWitness(int number) {
         return with(number, ownState, traffic, options);
     }
 
-    /** The same world, in which all state machines keep their state durably themselves. */
+    /** Returns a copy in which all state machines persist their own state. */
     public FaultPlan withOwnState() {
         return with(witness, true, traffic, options);
     }
@@ -208,7 +208,10 @@ public record FaultPlan(
         return mean;
     }
 
-    /** Mostly quiet, since then more virtual time, and so more faults, fit into a second. */
+    /**
+     * Prefers light traffic, which fits more virtual time, and so more faults, into each CPU
+     * second.
+     */
     private static Traffic traffic(SeededRandom random, SeededRandom ofSessions) {
         return new Traffic(
                 3 + random.nextInt(4),
@@ -218,7 +221,7 @@ public record FaultPlan(
                 random.pick(List.of(3, 10, 40)));
     }
 
-    /** Small, so that reading back from disk, probing, waiting and refusal happen, too. */
+    /** Draws small limits to exercise disk reads, probing, queueing and backpressure. */
     private static RaftOptions options(SeededRandom random) {
         RaftOptions small =
                 options(random.pick(List.of(300, 500, 1_000, 1_000)))
@@ -236,14 +239,15 @@ public record FaultPlan(
                         .maxUnappliedBytes(random.pick(List.of(2 << 10, 1 << 20)))
                         .hostCacheBytes(random.pick(List.of(0, 2 << 10, 1 << 20)))
                         .build();
-        // One small entry a round trip is less than clients write: a follower behind a slow link
-        // would never catch up, nor answer a read (seed 674).
+        // One small entry per round trip is less than the clients write: a follower on a slow link
+        // would never catch up or serve a read.
         boolean isTooSlow = small.maxAppendBytes() == 100 && small.maxInflightMessages() == 1;
         return isTooSlow ? small.with().maxInflightMessages(4).build() : small;
     }
 
     /**
-     * In a third of the worlds groups sleep as soon as they may, and clients leave them time to.
+     * Enables the earliest possible quiescence in a third of the plans, with clients idle enough
+     * for it.
      */
     private FaultPlan sleeping(SeededRandom random) {
         if (random.nextInt(3) != 0) {
@@ -260,7 +264,7 @@ public record FaultPlan(
                 .with()
                 .electionTimeout(Duration.ofMillis(electionMillis))
                 .proposalTimeout(Duration.ofSeconds(3))
-                // Short and often, so that sessions expire and states are compared, too.
+                // Low values exercise session expiry and state comparison.
                 .sessionTimeout(Duration.ofSeconds(5))
                 .maxSessionAnswers(4)
                 .compareStateEvery(50)

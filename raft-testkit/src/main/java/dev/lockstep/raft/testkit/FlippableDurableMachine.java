@@ -5,7 +5,7 @@ import dev.lockstep.raft.spi.Note;
 import java.io.IOException;
 import java.util.List;
 
-/** A {@link FlippableMachine} that keeps its state durably itself. */
+/** A {@link FlippableMachine} that persists its own state. */
 final class FlippableDurableMachine extends FlippableMachine implements DurableStateMachine {
     private final DurableStateMachine machine;
 

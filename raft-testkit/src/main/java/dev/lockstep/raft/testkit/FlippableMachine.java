@@ -8,10 +8,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
 
-/**
- * A state machine of which a bit can flip where no answer shows it: only its hash is another from
- * then on.
- */
+/** Simulates silent memory corruption: a flipped bit changes the state hash but no result. */
 class FlippableMachine implements StateMachine {
     private final StateMachine machine;
     private long flipped;

@@ -12,13 +12,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings hosts and takes them away, as an operator does who goes on asking until a thing is done:
- * spares join with an empty directory, some in the place of a member that is dead; members are
- * removed, and come back empty, as others.
+ * Adds and removes hosts like an operator who retries until each change succeeds. Spares join with
+ * an empty directory, some replacing a dead member; removed members return as new, empty
+ * incarnations.
  *
- * <p>Only a minority of the founders is ever killed or removed, and a spare is only emptied when it
- * is no member. So the other founders and the spares together are a majority of any configuration.
- * There is never more than one witness, so that these are one without witnesses, too.
+ * <p>Only a minority of the initial voters is ever killed or removed, and a spare is wiped only
+ * while it is not a member. The other initial voters and the spares therefore form a majority of
+ * every configuration. There is at most one witness, so they also form a majority without it.
  */
 final class HostChanges {
     private static final long MAX_REBUILD_NANOS = 2_000_000_000L;
@@ -27,36 +27,38 @@ final class HostChanges {
     private final VirtualTime time;
     private final List<SimulatedMachine> minority;
     private final MemberChanges members;
-    private final UntilMended until;
-    private final List<Errand> errands = new ArrayList<>();
+    private final FaultTimers timers;
+    private final List<PendingChange> changes = new ArrayList<>();
 
     HostChanges(
             SimulatedCluster cluster,
             List<SimulatedMachine> minority,
             MemberChanges members,
-            UntilMended until) {
+            FaultTimers timers) {
         this.cluster = cluster;
         this.time = cluster.time();
         this.minority = minority;
         this.members = members;
-        this.until = until;
+        this.timers = timers;
     }
 
-    /** What is to become of one or two hosts. */
-    private static final class Errand {
-        /** To be removed first; null when nobody is. */
+    /** A change in progress that involves one or two hosts. */
+    private static final class PendingChange {
+        /** The host to remove first, if any. */
         @Nullable SimulatedMachine leaves;
 
-        /** To be a voter in the end; null when nobody is. */
+        /** The host that is to become a voter, if any. */
         @Nullable SimulatedMachine comes;
 
-        /** Whether who leaves is dead, so that who comes is asked for at once. */
+        /**
+         * Whether the leaving host is dead, so that its replacement is added in the same request.
+         */
         boolean replaces;
 
-        /** Whether the operator adds a learner, and promotes it when it may be. */
+        /** Whether to add the host as a learner and promote it later. */
         boolean promotes;
 
-        /** What lived there when it was to leave. */
+        /** The incarnation that was removed. */
         @Nullable ReplicaId left;
 
         boolean isOf(SimulatedMachine machine) {
@@ -64,9 +66,7 @@ final class HostChanges {
         }
     }
 
-    // ---- what begins ----
-
-    /** A spare comes to the group, or goes. */
+    /** Starts adding or removing a spare host. */
     void changeSpare(SeededRandom dice) {
         SimulatedMachine spare = cluster.takeSpare();
         if (spare != null) {
@@ -87,7 +87,7 @@ final class HostChanges {
         }
         SimulatedMachine dead = member(now, spare.isWitness(), dice);
         if (dead == null && now != null && spare.isWitness() && now.hasWitnesses()) {
-            return; // it waits for the other one to leave
+            return; // the other witness must leave first
         }
         if (dead != null && (spare.isWitness() || dice.nextBoolean())) {
             dead.kill();
@@ -98,7 +98,7 @@ final class HostChanges {
         }
     }
 
-    /** A member leaves, and comes back as another. */
+    /** Starts removing a member, which will return as a new incarnation. */
     void rebuild(SeededRandom dice) {
         SimulatedMachine machine = member(members.membership(), dice.nextBoolean(), dice);
         if (machine != null) {
@@ -106,20 +106,20 @@ final class HostChanges {
         }
     }
 
-    private Errand begin(
+    private PendingChange begin(
             @Nullable SimulatedMachine leaves,
             @Nullable SimulatedMachine comes,
             SeededRandom dice) {
-        Errand errand = new Errand();
-        errand.leaves = leaves;
-        errand.comes = comes;
-        errand.promotes = comes != null && !comes.isWitness() && dice.nextBoolean();
-        errands.add(errand);
+        PendingChange change = new PendingChange();
+        change.leaves = leaves;
+        change.comes = comes;
+        change.promotes = comes != null && !comes.isWitness() && dice.nextBoolean();
+        changes.add(change);
         members.begin();
-        return errand;
+        return change;
     }
 
-    /** One of those that may be dead, and that is a member with nothing planned. */
+    /** Picks a member of the expendable minority that has no change in progress. */
     private @Nullable SimulatedMachine member(
             @Nullable Membership now, boolean witness, SeededRandom dice) {
         List<SimulatedMachine> some = new ArrayList<>(minority);
@@ -134,101 +134,97 @@ final class HostChanges {
     }
 
     private boolean isBusy(SimulatedMachine machine) {
-        return errands.stream().anyMatch(errand -> errand.isOf(machine));
+        return changes.stream().anyMatch(change -> change.isOf(machine));
     }
 
-    // ---- what goes on ----
-
-    /** Asks for the next step of all that was begun. */
-    void look() {
+    /** Requests the next step of each change in progress. */
+    void advance() {
         Configuration now = members.configuration();
-        if (now == null || until.isOver()) {
+        if (now == null || timers.isCancelled()) {
             return;
         }
-        for (Errand errand : List.copyOf(errands)) {
-            SimulatedMachine leaves = errand.leaves;
-            SimulatedMachine comes = errand.comes;
+        for (PendingChange change : List.copyOf(changes)) {
+            SimulatedMachine leaves = change.leaves;
+            SimulatedMachine comes = change.comes;
             if (leaves != null) {
-                leave(errand, leaves, now);
-            } else if (comes == null || comes.isLost() || join(errand, comes, now)) {
-                errands.remove(errand);
+                leave(change, leaves, now);
+            } else if (comes == null || comes.isLost() || join(change, comes, now)) {
+                changes.remove(change);
             }
         }
     }
 
-    private void leave(Errand errand, SimulatedMachine leaves, Configuration now) {
+    private void leave(PendingChange change, SimulatedMachine leaves, Configuration now) {
         Membership membership = now.membership();
         ReplicaId member = membership.on(leaves.node());
-        SimulatedMachine comes = errand.comes;
+        SimulatedMachine comes = change.comes;
         if (member != null) {
-            errand.left = member;
+            change.left = member;
             List<MembershipChange.Step> steps = new ArrayList<>();
             steps.add(MemberChanges.step(Action.REMOVE, leaves));
-            if (errand.replaces && comes != null && membership.on(comes.node()) == null) {
-                steps.add(MemberChanges.step(addition(errand, comes), comes));
+            if (change.replaces && comes != null && membership.on(comes.node()) == null) {
+                steps.add(MemberChanges.step(addition(change, comes), comes));
             }
-            members.ask(steps, now.index());
+            members.request(steps, now.index());
         } else if (members.isOut(leaves)) {
-            errand.leaves = null;
+            change.leaves = null;
             SeededRandom dice = time.random().fork("rebuilt " + time.now());
             if (comes == leaves
                     && !(dice.nextBoolean() && leaves.removeGroup(() -> members.isOut(leaves)))) {
                 leaves.rebuild();
-                until.later(dice.nextLong(MAX_REBUILD_NANOS), "rebuilt", leaves::boot);
+                timers.schedule(dice.nextLong(MAX_REBUILD_NANOS), "rebuilt", leaves::boot);
             }
         }
     }
 
-    /** Whether it is done. */
-    private boolean join(Errand errand, SimulatedMachine comes, Configuration now) {
+    /** Advances a join and returns whether it is complete. */
+    private boolean join(PendingChange change, SimulatedMachine comes, Configuration now) {
         ReplicaId member = now.membership().on(comes.node());
         if (member == null) {
             if (comes.isUp() && !comes.isRemoving() && mayJoin(now.membership(), comes)) {
-                members.ask(
-                        List.of(MemberChanges.step(addition(errand, comes), comes)), now.index());
+                members.request(
+                        List.of(MemberChanges.step(addition(change, comes), comes)), now.index());
             }
             return false;
         }
         if (now.committed() && now.membership().voters().contains(member)) {
-            tell(errand, comes, member);
+            recordCoverage(change, comes, member);
             return true;
         }
-        if (errand.promotes && now.membership().learners().contains(member)) {
-            members.ask(List.of(MemberChanges.step(Action.PROMOTE, comes)), now.index());
+        if (change.promotes && now.membership().learners().contains(member)) {
+            members.request(List.of(MemberChanges.step(Action.PROMOTE, comes)), now.index());
         }
         return false;
     }
 
-    private static Action addition(Errand errand, SimulatedMachine comes) {
-        return errand.promotes ? Action.ADD_LEARNER : MemberChanges.addition(comes);
+    private static Action addition(PendingChange change, SimulatedMachine comes) {
+        return change.promotes ? Action.ADD_LEARNER : MemberChanges.addition(comes);
     }
 
-    private void tell(Errand errand, SimulatedMachine comes, ReplicaId voter) {
+    private void recordCoverage(PendingChange change, SimulatedMachine comes, ReplicaId voter) {
         String kind = comes.isWitness() ? "witness" : "host";
-        if (errand.replaces) {
+        if (change.replaces) {
             time.sometimes().hit("dead member replaced by a spare " + kind);
         } else if (!cluster.isFounder(comes)) {
             time.sometimes().hit("spare " + kind + " became a voter");
         }
-        if (errand.promotes) {
+        if (change.promotes) {
             time.sometimes().hit("newcomer promoted by the operator");
         }
-        ReplicaId left = errand.left;
+        ReplicaId left = change.left;
         if (left != null && left.node().equals(voter.node()) && !left.equals(voter)) {
             time.sometimes().hit("removed " + kind + " came back empty and votes");
         }
     }
 
-    // ---- witnesses ----
-
-    /** A witness may join while there is no other. */
+    /** A witness may join only a group that has none. */
     static boolean mayJoin(Membership now, SimulatedMachine machine) {
         return !machine.isWitness() || now.replicas().stream().noneMatch(ReplicaId::isWitness);
     }
 
     /**
-     * Of several witnesses one stays: whoever is a member. The others are out of service, and leave
-     * if a change that was under way has made them members.
+     * Keeps one witness, preferably a member, and retires the others. A retired witness that an
+     * in-flight change made a member is removed.
      */
     void retireWitnesses(Membership now) {
         List<SimulatedMachine> witnesses = new ArrayList<>(cluster.alive());
@@ -238,7 +234,7 @@ final class HostChanges {
                     && machine.isLost()
                     && now.on(machine.node()) != null
                     && !witnesses.isEmpty()) {
-                members.ask(
+                members.request(
                         List.of(MemberChanges.step(Action.REMOVE, machine)), MembershipChange.ANY);
             }
         }

@@ -7,21 +7,21 @@ import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What the nemesis does to the network between the machines. */
+/** Injects network faults. */
 final class LinkFaults {
     private static final long MAX_SLOWNESS_NANOS = 500_000_000L;
 
     private final SimulatedCluster cluster;
     private final SimulatedNetwork network;
-    private final UntilMended until;
+    private final FaultTimers timers;
 
-    LinkFaults(SimulatedCluster cluster, UntilMended until) {
+    LinkFaults(SimulatedCluster cluster, FaultTimers timers) {
         this.cluster = cluster;
         this.network = cluster.network();
-        this.until = until;
+        this.timers = timers;
     }
 
-    /** Between these two alone; both still reach the others. */
+    /** Cuts both directions between two nodes; each still reaches the others. */
     void cutBoth(NodeId a, NodeId b, long lasts) {
         cut(a, b, lasts);
         cut(b, a, lasts);
@@ -30,7 +30,7 @@ final class LinkFaults {
     private void cut(NodeId from, NodeId to, long lasts) {
         if (!from.equals(to)) {
             network.cut(from, to);
-            until.later(lasts, "mend", () -> network.mend(from, to));
+            timers.schedule(lasts, "mend", () -> network.mend(from, to));
         }
     }
 
@@ -72,7 +72,7 @@ final class LinkFaults {
         long slowness = dice.nextLong(MAX_SLOWNESS_NANOS);
         network.slow(node, other, slowness);
         network.slow(other, node, slowness);
-        until.later(
+        timers.schedule(
                 lasts,
                 "fast again",
                 () -> {

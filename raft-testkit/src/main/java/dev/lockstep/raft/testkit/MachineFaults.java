@@ -4,7 +4,7 @@ import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 
-/** What the nemesis does to processes and to their disks. */
+/** Injects process and disk faults. */
 final class MachineFaults {
     private static final long SECOND = 1_000_000_000L;
     private static final long MAX_OPERATIONS_TO_CRASH = 200;
@@ -12,17 +12,17 @@ final class MachineFaults {
 
     private final SimulatedCluster cluster;
     private final VirtualTime time;
-    private final UntilMended until;
+    private final FaultTimers timers;
 
-    MachineFaults(SimulatedCluster cluster, UntilMended until) {
+    MachineFaults(SimulatedCluster cluster, FaultTimers timers) {
         this.cluster = cluster;
         this.time = cluster.time();
-        this.until = until;
+        this.timers = timers;
     }
 
     void end(SimulatedMachine machine, Runnable how, long downNanos) {
         how.run();
-        until.later(downNanos, "boot", machine::boot);
+        timers.schedule(downNanos, "boot", machine::boot);
     }
 
     void blackout(SeededRandom dice, long lasts) {
@@ -35,11 +35,11 @@ final class MachineFaults {
         SimulatedProcess process = machine.process();
         if (process != null && process.alive()) {
             process.pause();
-            until.later(
+            timers.schedule(
                     lasts,
                     "resume",
                     () -> {
-                        time.recent().note(() -> machine.node() + " goes on");
+                        time.recent().note(() -> machine.node() + " resumes");
                         process.resume();
                     });
         }
@@ -59,8 +59,8 @@ final class MachineFaults {
     }
 
     /**
-     * A replica whose disk failed has stopped for good; somebody reboots the machine then, at any
-     * time of the run, since a disk may fail in what was asked of it before it was mended.
+     * Reboots machines whose replica has halted. This continues for the whole run, because I/O
+     * issued before a disk was healed may still fail.
      */
     void watchStopped() {
         time.after(
@@ -79,12 +79,12 @@ final class MachineFaults {
 
     void fill(SimulatedMachine machine, SeededRandom dice, long lasts) {
         machine.disk().setCapacity(machine.disk().usedBytes() + dice.nextInt(MAX_FREE_BYTES));
-        until.later(lasts, "room", () -> machine.disk().setCapacity(Long.MAX_VALUE));
+        timers.schedule(lasts, "room", () -> machine.disk().setCapacity(Long.MAX_VALUE));
     }
 
     void writeProtect(SimulatedMachine machine, long lasts) {
         machine.disk().setReadOnly(true);
-        until.later(lasts, "writable", () -> machine.disk().setReadOnly(false));
+        timers.schedule(lasts, "writable", () -> machine.disk().setReadOnly(false));
     }
 
     void wipe(SimulatedMachine machine, long lasts) {

@@ -15,13 +15,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes who belongs to the group, as its operator does: replaces who was wiped, and, where the
- * nemesis says so, takes members away and gives them back. Only a minority of the machines is ever
- * touched, so that whichever configuration is in force when things break for good, the others are a
- * majority of it.
+ * Changes membership like an operator: replaces wiped members, and removes and adds members as the
+ * fault schedule directs. Only a minority of the machines is affected, so the others form a
+ * majority of whichever configuration is in force when the lasting faults begin.
  */
 final class MemberChanges {
-    private static final long LOOK_NANOS = 500_000_000L;
+    private static final long POLL_NANOS = 500_000_000L;
 
     private final SimulatedCluster cluster;
     private final VirtualTime time;
@@ -30,34 +29,33 @@ final class MemberChanges {
     private boolean begun;
     private boolean bringsBack;
 
-    MemberChanges(SimulatedCluster cluster, List<SimulatedMachine> minority, UntilMended until) {
+    MemberChanges(SimulatedCluster cluster, List<SimulatedMachine> minority, FaultTimers timers) {
         this.cluster = cluster;
         this.time = cluster.time();
         this.minority = minority;
-        this.hosts = new HostChanges(cluster, minority, this, until);
+        this.hosts = new HostChanges(cluster, minority, this, timers);
     }
 
-    /** Hosts that come and go. */
     HostChanges hosts() {
         return hosts;
     }
 
-    /** Voters may be others than the founders from now on. */
+    /** Records that the voters may differ from the initial ones from now on. */
     void begin() {
         begun = true;
     }
 
-    /** Whether anything was ever asked for. */
+    /** Returns whether any change has been started. */
     boolean begun() {
         return begun;
     }
 
-    /** From now on whoever was taken away is given back, and every spare in service joins. */
+    /** Starts adding every removed member and every spare in service. */
     void bringBack() {
         bringsBack = true;
     }
 
-    /** Whether everybody who isn't lost has a vote, once all are to be brought back. */
+    /** Returns whether every machine that is not lost is a voter, after {@link #bringBack}. */
     boolean areAllBack() {
         Configuration now = configuration();
         return !begun
@@ -71,10 +69,10 @@ final class MemberChanges {
         return member != null && now.voters().contains(member);
     }
 
-    /** Looks after who needs it, until the run ends. */
+    /** Polls for machines that need a membership change until the run ends. */
     void watch() {
         time.after(
-                LOOK_NANOS,
+                POLL_NANOS,
                 "member changes",
                 () -> {
                     Membership now = membership();
@@ -83,31 +81,31 @@ final class MemberChanges {
                     }
                     for (SimulatedMachine machine : cluster.machines()) {
                         if (minority.contains(machine) || !cluster.isFounder(machine)) {
-                            look(machine);
+                            reconcile(machine);
                         }
                     }
-                    hosts.look();
+                    hosts.advance();
                     watch();
                 });
     }
 
-    private void look(SimulatedMachine machine) {
+    private void reconcile(SimulatedMachine machine) {
         Membership now = membership();
         if (now == null || machine.isLost() || !machine.isUp() || machine.isRemoving()) {
             return;
         }
         ReplicaId named = now.on(machine.node());
         if (named != null && (machine.isAmnesiac() || isAnother(named))) {
-            ask(List.of(step(Action.REPLACE, machine)), MembershipChange.ANY);
+            request(List.of(step(Action.REPLACE, machine)), MembershipChange.ANY);
         } else if (bringsBack
                 && machine.isFounded()
                 && !isVoter(now, machine)
                 && HostChanges.mayJoin(now, machine)) {
-            ask(List.of(step(addition(machine), machine)), MembershipChange.ANY);
+            request(List.of(step(addition(machine), machine)), MembershipChange.ANY);
         }
     }
 
-    /** Whether a leader took who lived there once for who lives there now. */
+    /** Returns whether the membership lists an earlier incarnation of the node. */
     private boolean isAnother(ReplicaId named) {
         ReplicaId present = cluster.safety().replicaOn(SimulatedCluster.GROUP, named.node());
         return present != null && !present.equals(named);
@@ -118,7 +116,7 @@ final class MemberChanges {
         return member != null && (now.voters().contains(member) || now.joining().contains(member));
     }
 
-    /** Something that an operator may want at that moment, or nearly so. */
+    /** Requests a random change that is plausible for the current membership. */
     void change(SeededRandom dice) {
         Membership now = membership();
         if (now == null || minority.isEmpty()) {
@@ -135,7 +133,7 @@ final class MemberChanges {
         }
         long expected = dice.chance(0.3) ? index() : MembershipChange.ANY;
         if (!steps.isEmpty()) {
-            ask(steps, expected);
+            request(steps, expected);
         }
     }
 
@@ -159,7 +157,7 @@ final class MemberChanges {
         return new MembershipChange.Step(action, machine.node());
     }
 
-    /** Whether a committed membership, as the leader sees it, leaves a machine out. */
+    /** Returns whether the leader's configuration is committed and excludes the machine. */
     boolean isOut(SimulatedMachine machine) {
         Configuration now = configuration();
         return now != null
@@ -168,7 +166,7 @@ final class MemberChanges {
                 && now.membership().on(machine.node()) == null;
     }
 
-    /** As the leader sees it; null while there is none. */
+    /** Returns the leader's view of the membership, or null if there is no leader. */
     @Nullable Membership membership() {
         Configuration configuration = configuration();
         return configuration == null ? null : configuration.membership();
@@ -185,7 +183,7 @@ final class MemberChanges {
         return group == null ? null : group.members();
     }
 
-    void ask(List<MembershipChange.Step> steps, long expected) {
+    void request(List<MembershipChange.Step> steps, long expected) {
         SimulatedMachine leader = cluster.leader();
         RaftGroup group = leader == null ? null : leader.group();
         SimulatedProcess process = leader == null ? null : leader.process();

@@ -12,8 +12,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does what it was given to do, each {@link FaultAction} at its time, until it is told to stop.
- * Then a majority is mended, and the rest left broken; at last everything is mended.
+ * Injects each {@link FaultAction} at its scheduled time, until {@link RecoveryPhases} takes over.
  */
 final class Nemesis {
     private static final long MAX_JUMP_MILLIS = 3_600_000;
@@ -24,29 +23,29 @@ final class Nemesis {
     private final List<SimulatedMachine> doomed;
     private final MemberChanges members;
     private final Map<FaultKind, Integer> counts = new EnumMap<>(FaultKind.class);
-    private final UntilMended until;
+    private final FaultTimers timers;
     private final LinkFaults links;
     private final MachineFaults machines;
-    private final LastingFaults lasting;
+    private final RecoveryPhases lasting;
 
     Nemesis(SimulatedCluster cluster, Workload<?, ?> workload) {
         this.cluster = cluster;
         this.workload = workload;
         this.time = cluster.time();
         this.doomed = minority(cluster, time.random().fork("doomed"));
-        this.until = new UntilMended(time);
-        this.members = new MemberChanges(cluster, doomed, until);
-        this.links = new LinkFaults(cluster, until);
-        this.machines = new MachineFaults(cluster, until);
-        this.lasting = new LastingFaults(cluster, doomed, members, until);
+        this.timers = new FaultTimers(time);
+        this.members = new MemberChanges(cluster, doomed, timers);
+        this.links = new LinkFaults(cluster, timers);
+        this.machines = new MachineFaults(cluster, timers);
+        this.lasting = new RecoveryPhases(cluster, doomed, members, timers);
     }
 
-    /** As many as may be lost. */
+    /** Picks the largest set of machines that the group can afford to lose. */
     private static List<SimulatedMachine> minority(SimulatedCluster cluster, SeededRandom dice) {
         List<SimulatedMachine> left = new ArrayList<>(cluster.machines());
         List<SimulatedMachine> taken = new ArrayList<>();
-        // With a witness it and one full replica less: while the group runs on the witness, a
-        // majority less one of disks may be the only ones with what was acknowledged.
+        // The witness is always in the set: while commits depend on it, acknowledged data may be on
+        // one disk fewer than a majority.
         left.removeIf(machine -> machine.isWitness() && taken.add(machine));
         while (taken.size() < (cluster.machines().size() - 1) / 2) {
             taken.add(left.remove(dice.nextInt(left.size())));
@@ -62,20 +61,20 @@ final class Nemesis {
         members.watch();
     }
 
-    /** How often each fault was done. */
+    /** Returns how often each fault was injected. */
     Map<FaultKind, Integer> counts() {
         return counts;
     }
 
     private void perform(FaultAction action) {
-        if (until.isOver()) {
+        if (timers.isCancelled()) {
             return;
         }
         SimulatedMachine machine = victim(action);
         if (machine == null) {
             return;
         }
-        time.recent().note(() -> "nemesis: " + action + " befalls " + machine.node());
+        time.recent().note(() -> "fault: " + action + " on " + machine.node());
         counts.merge(action.kind(), 1, Integer::sum);
         SeededRandom dice = new SeededRandom(action.dice());
         long lasts = action.lastsNanos();
@@ -95,7 +94,7 @@ final class Nemesis {
             case CLOG -> links.clog(node, dice, lasts);
             case SLOW_LINK -> links.slow(node, dice, lasts);
             case DISCONNECT ->
-                    cluster.network().disconnect(node, other(machine, dice), "cut by the nemesis");
+                    cluster.network().disconnect(node, other(machine, dice), "injected fault");
             case CLOCK_JUMP ->
                     machine.clock().jumpWall(dice.nextLong(-MAX_JUMP_MILLIS, MAX_JUMP_MILLIS));
             case FLOOD -> flood(machine, dice);
@@ -106,8 +105,8 @@ final class Nemesis {
             case REBUILT_HOST -> members.hosts().rebuild(dice);
             case FULL_DISK -> {
                 machines.fill(machine, dice, lasts);
-                if (dice.chance(0.5)) { // else nothing notices before the present segment is full
-                    until.later(0, "flood", () -> flood(machine, dice));
+                if (dice.chance(0.5)) { // otherwise unnoticed timers the current segment fills
+                    timers.schedule(0, "flood", () -> flood(machine, dice));
                 }
             }
             case READ_ONLY_DISK -> machines.writeProtect(machine, lasts);
@@ -126,7 +125,7 @@ final class Nemesis {
 
     private @Nullable SimulatedMachine victim(FaultAction action) {
         if (action.kind().damages()) {
-            // Who is wiped while its group is being founded leaves the others without a founding.
+            // Wiping a node during bootstrap would keep the others from completing it.
             boolean founded = cluster.machines().stream().allMatch(SimulatedMachine::isFounded);
             return founded && !doomed.isEmpty()
                     ? doomed.get(action.victim() % doomed.size())
@@ -167,8 +166,8 @@ final class Nemesis {
     }
 
     /**
-     * Long tails that differ: a leader takes much that it can't replicate; so does whoever leads
-     * next, and maybe the one after; then all of them meet.
+     * Creates long conflicting log suffixes: a leader accepts many entries that it cannot
+     * replicate, its successors may do the same, and then all reconnect.
      */
     private void diverge(SimulatedMachine first, SeededRandom dice, long lasts) {
         flood(first, dice);
@@ -177,7 +176,7 @@ final class Nemesis {
         long wait = 2 * cluster.plan().options().electionTimeout().toNanos();
         for (int i = 0; i < dice.nextInt(3); i++) {
             boolean cuts = dice.nextBoolean();
-            until.later(
+            timers.schedule(
                     dice.nextLong(wait, 3 * wait),
                     "divergence",
                     () -> {
@@ -194,17 +193,17 @@ final class Nemesis {
         }
     }
 
-    /** As {@link LastingFaults#leaveMinorityBroken}. */
+    /** See {@link RecoveryPhases#leaveMinorityBroken}. */
     List<SimulatedMachine> leaveMinorityBroken() {
         return lasting.leaveMinorityBroken();
     }
 
-    /** Whether everybody who isn't lost is a voter again. */
+    /** Returns whether every machine that is not lost is a voter again. */
     boolean areAllBack() {
         return members.areAllBack();
     }
 
-    void mendAll() {
-        lasting.mendAll();
+    void healAll() {
+        lasting.healAll();
     }
 }

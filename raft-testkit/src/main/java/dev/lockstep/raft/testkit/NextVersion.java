@@ -5,16 +5,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a later version of the wire format may send by the rules of {@code lockstep.proto}: each
- * message, and each one within another, ends with fields of numbers that this version doesn't use,
- * one of each wire type. There is no such version yet; so an upgrade of one host after the other is
- * shown against this one.
+ * Simulates a later wire format for rolling upgrade tests. As {@code lockstep.proto} permits, every
+ * message, nested ones included, ends with one unknown field of each wire type.
  */
 final class NextVersion {
-    /** Kept free in the envelope, and far beyond what the others use; its tag takes one byte. */
+    /** Reserved in the envelope and unused in other messages; has a one-byte tag. */
     private static final int NEAR_FIELD = 15;
 
-    /** Its tag takes two bytes. */
+    /** Has a two-byte tag. */
     private static final int FAR_FIELD = 1_000;
 
     private static final int VARINT = 0;
@@ -23,17 +21,17 @@ final class NextVersion {
     private static final int FIXED_32 = 5;
     private static final byte[] TEXT = {1, 2, 3};
 
-    /** Where in a frame a message stands. */
-    private enum Place {
+    /** The type of a message within a frame. */
+    private enum MessageType {
         FRAME,
         ENVELOPE,
         APPEND_ENTRIES,
         FOUNDING_STATE,
-        /** A message without others in it. */
+        /** A message without nested messages. */
         LEAF;
 
-        /** What a field holds; null when that is no message. */
-        @Nullable Place in(int field) {
+        /** Returns the type of a field, or null if the field is not a message. */
+        @Nullable MessageType in(int field) {
             return switch (this) {
                 case FRAME -> field == 4 ? ENVELOPE : null;
                 case ENVELOPE ->
@@ -52,17 +50,17 @@ final class NextVersion {
 
     private NextVersion() {}
 
-    /** The same frame, as a host of the next version would send it. */
+    /** Returns the frame as the later version would send it. */
     static byte[] extended(byte[] frame) {
-        return extended(ByteBuffer.wrap(frame), Place.FRAME);
+        return extended(ByteBuffer.wrap(frame), MessageType.FRAME);
     }
 
-    private static byte[] extended(ByteBuffer in, Place place) {
+    private static byte[] extended(ByteBuffer in, MessageType place) {
         ByteArrayOutputStream out = new ByteArrayOutputStream(in.remaining() + 64);
         while (in.hasRemaining()) {
             long tag = number(in);
             int field = (int) (tag >>> 3);
-            Place inner = place.in(field);
+            MessageType inner = place.in(field);
             number(out, tag);
             if (inner != null) {
                 bytes(out, extended(value(in, BYTES), inner));
@@ -86,7 +84,7 @@ final class NextVersion {
         return out.toByteArray();
     }
 
-    /** Whether a frame has what the next version adds to it. */
+    /** Returns whether a frame has the later version's fields. */
     static boolean isExtended(byte[] frame) {
         ByteBuffer in = ByteBuffer.wrap(frame);
         while (in.hasRemaining()) {
@@ -99,7 +97,7 @@ final class NextVersion {
         return false;
     }
 
-    /** Takes a field's value, without the size before it. */
+    /** Consumes a field's value and returns it without its length prefix. */
     private static ByteBuffer value(ByteBuffer in, int type) {
         int begin = in.position();
         int size =
@@ -115,7 +113,7 @@ final class NextVersion {
                         begin = in.position();
                         yield bytes;
                     }
-                    default -> throw new IllegalArgumentException("no wire type: " + type);
+                    default -> throw new IllegalArgumentException("unknown wire type: " + type);
                 };
         in.position(begin + size);
         return in.slice(begin, size);

@@ -22,11 +22,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a whole cluster in one thread and virtual time: the production runtime and the
- * production write-ahead log on simulated disks, clocks and network, under the faults of a {@link
- * FaultPlan}. First everything goes wrong. Then a majority is mended and the rest left broken, and
- * that majority must make progress within a bound. Then all is mended, and all that aren't lost
- * must catch up; then the clients' history and the replicas are checked.
+ * Runs a whole cluster on one thread in virtual time. The production runtime and write-ahead log
+ * run on simulated disks, clocks and a simulated network, under the faults of a {@link FaultPlan}.
+ *
+ * <p>A run first injects faults. It then heals a majority, which must make progress within a time
+ * limit while the other machines stay faulty. Finally it heals everything, waits for all surviving
+ * replicas to catch up, and checks the client history and the replicas' states.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class RaftSimulation {
     private static final long SECOND = 1_000_000_000L;
@@ -35,16 +38,16 @@ public final class RaftSimulation {
     private static final long FAULTS_NANOS = 60 * SECOND;
 
     /**
-     * Once a majority works: a connection is missed by its keepalive (3 s) and dialled again, and a
-     * leader is elected.
+     * The time for a healed majority to detect dead connections (3 s keepalive), reconnect and
+     * elect a leader.
      */
     private static final long PROGRESS_NANOS = 15 * SECOND;
 
-    /** As before, and who is behind catches up. */
+    /** As above, plus the time for lagging replicas to catch up. */
     private static final long RECOVERY_NANOS = 20 * SECOND;
 
-    /** How often a condition is looked at that takes long to find out. */
-    private static final long LOOK_NANOS = 20 * MILLI;
+    /** The polling interval for conditions that are expensive to evaluate. */
+    private static final long POLL_NANOS = 20 * MILLI;
 
     private final long seed;
     private final FaultPlan plan;
@@ -53,18 +56,18 @@ public final class RaftSimulation {
     private @Nullable Set<Integer> only;
     private int keptEvents = 60;
 
-    /** The run that belongs to a seed. */
+    /** Creates a simulation whose plan is derived from the seed. */
     public RaftSimulation(long seed) {
         this(seed, FaultPlan.of(new SeededRandom(seed)));
     }
 
-    /** A run with faults of one's own choice, the luck of which comes from the seed. */
+    /** Creates a simulation of the given plan. The seed determines all random choices. */
     public RaftSimulation(long seed, FaultPlan plan) {
         this(seed, plan, Registers::new, "raft-testkit/simulate --seeds 1 --from " + seed);
     }
 
     /**
-     * @param replay how to repeat it
+     * @param replay the command or call that replays the run
      */
     RaftSimulation(
             long seed,
@@ -78,7 +81,7 @@ public final class RaftSimulation {
     }
 
     /**
-     * Runs of an application's own state machine, for its tests:
+     * Starts configuring a simulation of an application's state machine.
      *
      * <pre>{@code
      * RaftSimulation.of(Bank::new)
@@ -87,30 +90,30 @@ public final class RaftSimulation {
      *         .run(seed);
      * }</pre>
      *
-     * @param machine makes one in its first state, for each start of each replica
+     * @param machine creates a state machine in its initial state each time a replica starts
      */
     public static SimulationOf of(Supplier<? extends StateMachine> machine) {
         return new SimulationOf(machine);
     }
 
-    /** How many of the last events are told in case of a failure; 60 unless set. */
+    /** Sets how many recent events a failure reports. The default is 60. */
     public RaftSimulation keepEvents(int events) {
         keptEvents = events;
         return this;
     }
 
-    /** Does only the actions of those numbers, out of all that the seed means. */
+    /** Restricts the run to the faults with the given numbers, as listed in a failure message. */
     public RaftSimulation only(Set<Integer> numbers) {
         only = Set.copyOf(numbers);
         return this;
     }
 
-    /** How to repeat this run, or a part of it. */
+    /** Returns the command or call that replays this run. */
     String replay() {
         return replay;
     }
 
-    /** What this run does to its cluster, in order. */
+    /** Returns this run's faults in time order. */
     List<FaultAction> actions() {
         List<FaultAction> all =
                 FaultAction.drawn(
@@ -125,9 +128,10 @@ public final class RaftSimulation {
     }
 
     /**
-     * Runs it.
+     * Runs the simulation on the calling thread.
      *
-     * @throws SimulationFailure when a promise is broken
+     * @return the run's statistics
+     * @throws SimulationFailure if a safety or liveness check fails
      */
     public SimulationReport run() {
         return run(application.get());
@@ -141,11 +145,11 @@ public final class RaftSimulation {
         SimulatedCluster cluster = new SimulatedCluster(time, plan, replicated::machine);
         Workload<I, O> workload = new Workload<>(cluster, replicated);
         Nemesis nemesis = new Nemesis(cluster, workload);
-        MessageWatch watch = new MessageWatch(time.sometimes());
+        MessageCoverage watch = new MessageCoverage(time.sometimes());
         cluster.network().watch(watch.andThen(cluster.safety()::sent));
         List<FaultAction> actions = actions();
         try {
-            go(cluster, workload, nemesis, actions);
+            runPhases(cluster, workload, nemesis, actions);
             check(cluster, workload);
         } catch (RuntimeException | AssertionError error) {
             throw new SimulationFailure(
@@ -174,7 +178,7 @@ public final class RaftSimulation {
         return ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
     }
 
-    private static void go(
+    private static void runPhases(
             SimulatedCluster cluster,
             Workload<?, ?> workload,
             Nemesis nemesis,
@@ -188,18 +192,20 @@ public final class RaftSimulation {
         nemesis.start(actions);
         time.runFor(CALM_START_NANOS + FAULTS_NANOS);
         progress(cluster, workload, nemesis.leaveMinorityBroken());
-        nemesis.mendAll();
+        nemesis.healAll();
         recover(cluster, workload, nemesis);
     }
 
-    /** Every machine of a majority must get something done, whatever is wrong with the others. */
+    /**
+     * Requires every machine of the majority to serve requests, whatever the state of the others.
+     */
     private static void progress(
             SimulatedCluster cluster, Workload<?, ?> workload, List<SimulatedMachine> majority) {
-        Probe<?, ?> probe = Probe.untilDone(workload, majority);
+        LivenessProbe<?, ?> probe = LivenessProbe.untilDone(workload, majority);
         require(
                 within(cluster, probe::answered, PROGRESS_NANOS),
                 () ->
-                        "no progress of a majority within "
+                        "a healthy majority made no progress within "
                                 + PROGRESS_NANOS / SECOND
                                 + " s: waiting for "
                                 + probe.unanswered()
@@ -208,7 +214,8 @@ public final class RaftSimulation {
     }
 
     /**
-     * Every machine must take a write and a read, everything asked must end, and all be applied.
+     * Requires all requests to complete, and every machine to serve new ones and apply the whole
+     * log.
      */
     private static void recover(
             SimulatedCluster cluster, Workload<?, ?> workload, Nemesis nemesis) {
@@ -220,19 +227,19 @@ public final class RaftSimulation {
                         () -> !workload.waits() && allApplied(cluster) && nemesis.areAllBack(),
                         RECOVERY_NANOS * 3 / 4),
                 () ->
-                        "no rest within "
+                        "the cluster did not recover within "
                                 + RECOVERY_NANOS / SECOND
-                                + " s after everything was mended: waiting for "
+                                + " s after all faults were healed: waiting for "
                                 + workload.waiting()
                                 + ", status "
                                 + status(cluster));
-        Probe<?, ?> probe = Probe.once(workload, cluster.alive());
+        LivenessProbe<?, ?> probe = LivenessProbe.once(workload, cluster.alive());
         require(
                 within(cluster, probe::answered, RECOVERY_NANOS / 2),
-                () -> "no answer to " + probe.unanswered() + ", status " + status(cluster));
+                () -> "no response to " + probe.unanswered() + ", status " + status(cluster));
         require(
                 within(cluster, () -> allApplied(cluster), RECOVERY_NANOS / 2),
-                () -> "not applied everywhere, status " + status(cluster));
+                () -> "some replicas have not applied every command, status " + status(cluster));
     }
 
     private static boolean allApplied(SimulatedCluster cluster) {
@@ -247,7 +254,7 @@ public final class RaftSimulation {
             if (time.now() >= end) {
                 return false;
             }
-            time.runFor(LOOK_NANOS);
+            time.runFor(POLL_NANOS);
         }
         return true;
     }
@@ -262,15 +269,14 @@ public final class RaftSimulation {
         require(verdict.isLinearizable(), () -> verdict.kind() + ": " + verdict.explanation());
     }
 
-    /**
-     * Nothing that was acknowledged is lost, and nothing is applied more often than it was asked.
-     */
-    private static void checkCounts(List<Command> commands, Map<Payload, Workload.Tally> asked) {
+    /** Checks that no acknowledged command is lost and none is applied more often than proposed. */
+    private static void checkCounts(
+            List<Command> commands, Map<Payload, Workload.ApplyBounds> asked) {
         Map<Payload, Integer> applied = new HashMap<>();
         commands.forEach(command -> applied.merge(command.payload(), 1, Integer::sum));
-        for (Map.Entry<Payload, Workload.Tally> each : asked.entrySet()) {
+        for (Map.Entry<Payload, Workload.ApplyBounds> each : asked.entrySet()) {
             int times = applied.getOrDefault(each.getKey(), 0);
-            Workload.Tally tally = each.getValue();
+            Workload.ApplyBounds tally = each.getValue();
             require(
                     times >= tally.done && times <= tally.maybeDone,
                     () ->
@@ -278,7 +284,7 @@ public final class RaftSimulation {
                                     + each.getKey()
                                     + " was acknowledged "
                                     + tally.done
-                                    + " times and asked for at most "
+                                    + " times and proposed at most "
                                     + tally.maybeDone
                                     + " times, but was applied "
                                     + times
@@ -286,7 +292,7 @@ public final class RaftSimulation {
         }
     }
 
-    /** All replicas answer as a fresh one does that is given the same commands. */
+    /** Checks that all replicas agree with a new state machine that applies the same commands. */
     private static void checkStates(
             SimulatedCluster cluster, Application<?, ?> application, List<Command> commands) {
         StateMachine fresh = application.machine();
@@ -299,25 +305,25 @@ public final class RaftSimulation {
                     () ->
                             "the state machine isn't deterministic: "
                                     + command
-                                    + " was answered with "
+                                    + " returned "
                                     + known
-                                    + ", and by a fresh one after the same commands with "
+                                    + ", but a new instance given the same commands returned "
                                     + answer);
         }
-        for (Payload question : application.questions()) {
+        for (Payload question : application.finalQueries()) {
             Payload expected = fresh.query(question);
             for (SimulatedMachine machine : cluster.aliveWithState()) {
                 Payload answer = machine.machine().query(question);
                 require(
                         answer.equals(expected),
                         () ->
-                                "the replicas differ: asked "
+                                "the replicas differ: for query "
                                         + question
                                         + ", "
                                         + machine.node()
-                                        + " says "
+                                        + " returned "
                                         + answer
-                                        + ", and a fresh one after the same commands "
+                                        + ", but a new instance given the same commands returned "
                                         + expected);
             }
         }

@@ -13,13 +13,12 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * The state machine that the simulation's own clients talk to: named registers, as {@link
- * RegisterModel} has them.
+ * The simulator's built-in state machine: named registers, as specified by {@link RegisterModel}.
  *
  * <pre>
- *   command, question:  u64 id, u8 what (get, set, cas), u8 first letter of the key, u32 its number,
- *                       u64 expected, u64 value
- *   answer:             u64 the value before, u8 whether it was replaced
+ *   command, query:  u64 id, u8 operation (get, set, cas), u8 key letter, u32 key number,
+ *                    u64 expected, u64 value
+ *   result:          u64 previous value, u8 whether it was replaced
  * </pre>
  */
 final class RegisterMachine implements StateMachine {
@@ -33,12 +32,10 @@ final class RegisterMachine implements StateMachine {
     private static final byte SET = 1;
     private static final byte COMPARE_AND_SET = 2;
 
-    /** By letter and number of the key. */
+    /** Keyed by the key's letter and number. */
     private final TreeMap<Long, Long> registers = new TreeMap<>();
 
-    /**
-     * @param id makes each payload different from every other, so that one applied twice is found
-     */
+    /** Encodes a call. The id makes each payload unique, so that a duplicate is detected. */
     static Payload encode(long id, RegisterModel.Call call) {
         byte[] bytes = new byte[CALL_BYTES];
         ByteBuffer out = ByteBuffer.wrap(bytes).putLong(id);
@@ -115,7 +112,8 @@ final class RegisterMachine implements StateMachine {
 
     private static ByteBuffer read(Payload payload, int bytes) {
         if (payload.size() != bytes) {
-            throw new IllegalArgumentException(payload.size() + " bytes, not " + bytes);
+            throw new IllegalArgumentException(
+                    "expected " + bytes + " bytes but got " + payload.size());
         }
         ByteBuffer in = ByteBuffer.allocate(bytes);
         payload.writeTo(in);

@@ -17,13 +17,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The simulation's own application: a few registers that all clients fight for. */
+/** The simulator's built-in application: a few registers that all clients contend for. */
 final class Registers implements Application<Call, Answer> {
     private static final int KEYS = 4;
     private static final int FLOODED_KEYS = 1_000_000;
     private static final int VALUES = 1_000_000;
 
-    /** What was answered or written last, so that a compare-and-set has a chance. */
+    /** The last value seen for each key, so that a compare-and-set can succeed. */
     private final Map<String, Long> latest = new HashMap<>();
 
     @Override
@@ -41,7 +41,7 @@ final class Registers implements Application<Call, Answer> {
         };
     }
 
-    /** Of a key that hardly anybody else uses, or the search for an explanation had no end. */
+    /** Uses a mostly uncontended key to keep the linearizability search tractable. */
     @Override
     public Call drawForFlood(SeededRandom random) {
         return new Set("f" + random.nextInt(FLOODED_KEYS), random.nextInt(VALUES));
@@ -65,7 +65,7 @@ final class Registers implements Application<Call, Answer> {
     }
 
     @Override
-    public List<Payload> questions() {
+    public List<Payload> finalQueries() {
         List<Payload> questions = new ArrayList<>();
         for (int i = 0; i < KEYS; i++) {
             questions.add(RegisterMachine.encode(0, new Get("k" + i)));

@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with a session, in which it has some commands under way at once, each in a lane of its
- * own. It opens another when one has expired.
+ * A client with several commands in flight in one session, each in its own lane. It opens a new
+ * session when the current one expires.
  */
 final class SessionClient<I, O> {
     private final List<SessionLane<I, O>> lanes = new ArrayList<>();
@@ -30,22 +30,22 @@ final class SessionClient<I, O> {
         lanes.forEach(SessionLane::start);
     }
 
-    /** Asks for nothing new, and for nothing again. */
+    /** Stops new requests and retries. */
     void stop() {
         lanes.forEach(SessionLane::stop);
     }
 
-    /** What its lanes wait for. */
+    /** Describes the outstanding requests. */
     Stream<String> waiting() {
         return lanes.stream().map(SessionLane::waitingFor).filter(Objects::nonNull);
     }
 
-    /** Null while it has none. */
+    /** Returns the open session, or null. */
     @Nullable SessionId session() {
         return session;
     }
 
-    /** Whether a lane is to open one, which it then does. */
+    /** Claims the job of opening a session; returns false if another lane has it. */
     boolean mayOpen() {
         boolean may = !opening;
         opening = true;
@@ -72,7 +72,7 @@ final class SessionClient<I, O> {
         return ++sequence;
     }
 
-    /** What is answered below this may be forgotten. */
+    /** Returns the sequence number below which the group may discard results. */
     long lowestUnanswered(SessionId of) {
         return lanes.stream().mapToLong(lane -> lane.waitsFor(of)).min().orElseThrow();
     }

@@ -20,13 +20,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes in a session that others may share, one command after the other. Whatever becomes of a
- * call, it asks again on another machine, under the same sequence, until it is answered or the
- * session has expired; so each of its commands is one operation, and is applied once at the most.
+ * Proposes one command at a time in a shared session. A failed call is retried on a random machine
+ * with the same sequence number until it succeeds, the session expires or the lane gives up. Each
+ * command is therefore one operation in the history and is applied at most once.
  */
 final class SessionLane<I, O> {
-    /** Who has begun doesn't wait long before it tries again. */
-    private static final Set<NotDone.Reason> WANT_OF_ROOM =
+    /** Rejections caused by a temporary lack of capacity. */
+    private static final Set<NotDone.Reason> CAPACITY_REJECTIONS =
             EnumSet.of(
                     NotDone.Reason.SESSION_FULL,
                     NotDone.Reason.OVERLOADED,
@@ -34,7 +34,9 @@ final class SessionLane<I, O> {
 
     private static final long MAX_PAUSE_NANOS = 1_000_000_000;
 
-    /** Then it leaves a command behind as unknown, whose late tries must never run any more. */
+    /**
+     * The probability of abandoning a failed command, whose delayed retries must then be ignored.
+     */
     private static final double GIVES_UP = 0.1;
 
     private final SessionClient<I, O> client;
@@ -46,12 +48,12 @@ final class SessionLane<I, O> {
     private boolean stopped;
     private @Nullable Command<I, O> command;
 
-    /** Another one for each call, so that an end that comes after its machine's is told apart. */
+    /** Numbers the calls, so that a completion that arrives after its machine died is ignored. */
     private long call;
 
     private boolean waits;
 
-    /** One command, from its first call to its end. */
+    /** One command across all its retries. */
     private static final class Command<I, O> {
         final SessionId session;
         final I input;
@@ -60,7 +62,7 @@ final class SessionLane<I, O> {
         final History.Pending<I, O> pending;
         int calls;
 
-        /** Whether a call of it may have taken effect. */
+        /** Whether any attempt may have taken effect. */
         boolean maybeDone;
 
         Command(
@@ -94,20 +96,20 @@ final class SessionLane<I, O> {
         think();
     }
 
-    /** Asks for nothing new, and for nothing again. */
+    /** Stops new requests and retries. */
     void stop() {
         stopped = true;
     }
 
     /**
-     * The sequence of the command that it waits for in that session; no limit when there is none.
+     * Returns the outstanding sequence number in the session, or {@code Long.MAX_VALUE} if none.
      */
     long waitsFor(SessionId session) {
         Command<I, O> now = command;
         return now != null && now.session.equals(session) ? now.sequence : Long.MAX_VALUE;
     }
 
-    /** What it waits for; null when it waits for nothing. */
+    /** Describes the outstanding request, or returns null if there is none. */
     @Nullable String waitingFor() {
         Command<I, O> now = command;
         return !waits && now == null
@@ -150,7 +152,12 @@ final class SessionLane<I, O> {
         }
         long thisCall = ++call;
         waits = true;
-        process.atDeath(() -> over(thisCall, null, new OutcomeUnknown("its machine died")));
+        process.atDeath(
+                () ->
+                        completed(
+                                thisCall,
+                                null,
+                                new OutcomeUnknown("the client's machine crashed")));
         if (open == null) {
             process.run(
                     () -> {
@@ -164,7 +171,8 @@ final class SessionLane<I, O> {
                     () -> {
                         CompletableFuture<Payload> unused =
                                 group.proposeOnce(next)
-                                        .whenComplete((done, why) -> over(thisCall, done, why));
+                                        .whenComplete(
+                                                (done, why) -> completed(thisCall, done, why));
                     });
         }
     }
@@ -174,7 +182,7 @@ final class SessionLane<I, O> {
             if (made != null) {
                 client.opened(made.id());
             }
-            over(ofCall, null, why);
+            completed(ofCall, null, why);
         }
     }
 
@@ -200,7 +208,7 @@ final class SessionLane<I, O> {
         return new SessionCommand(open, now.sequence, client.lowestUnanswered(open), now.payload);
     }
 
-    private void over(long ofCall, @Nullable Payload answer, @Nullable Throwable why) {
+    private void completed(long ofCall, @Nullable Payload answer, @Nullable Throwable why) {
         if (ofCall != call || !waits) {
             return;
         }
@@ -229,13 +237,13 @@ final class SessionLane<I, O> {
         if (why instanceof NotDone notDone) {
             time.sometimes().hit("not done: " + notDone.reason());
             expired = notDone.reason() == NotDone.Reason.SESSION_EXPIRED;
-            // A copy of the message, which no transport makes that keeps its contract, may find
-            // room later: in the session, at the leader, or on its disk.
+            // A duplicate of the message, which a conforming transport never creates, may be
+            // accepted once the session, the leader or its disk has capacity again.
             now.maybeDone |=
-                    WANT_OF_ROOM.contains(notDone.reason())
+                    CAPACITY_REJECTIONS.contains(notDone.reason())
                             && cluster.plan().network().duplicateChance() > 0;
         } else if (!(why instanceof OutcomeUnknown)) {
-            time.fail(new SimulationError(waitingFor() + " ended with " + why));
+            time.fail(new SimulationError(waitingFor() + " failed unexpectedly with " + why));
         }
         if (expired) {
             time.sometimes().hit("session expired");

@@ -8,9 +8,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Leaves out of a failing run whatever it fails without (delta debugging): first large parts of
- * what was done to the cluster, then smaller ones, then single actions. A run with an action less
- * is another run, so the result is one that fails in the same way, not the shortest of all.
+ * Reduces a failing run's faults by delta debugging: it omits large ranges first, then smaller
+ * ones, then single faults. Omitting a fault changes the rest of the run, so the result fails in
+ * the same way but is not necessarily minimal.
  */
 final class Shrinker {
     private final RaftSimulation simulation;
@@ -28,7 +28,7 @@ final class Shrinker {
         this.deadlineNanos = System.nanoTime() + seconds * 1_000_000_000L;
     }
 
-    /** The run that is left after at most so many seconds, for people. */
+    /** Shrinks for about the given time at most and describes the resulting run. */
     static String shrunk(RaftSimulation simulation, SimulationFailure failure, int seconds) {
         Shrinker shrinker = new Shrinker(simulation, failure, seconds);
         shrinker.shrink();
@@ -77,7 +77,7 @@ final class Shrinker {
         return new TreeSet<>(actions.stream().map(FaultAction::number).toList());
     }
 
-    /** What went wrong, without the numbers and names that differ from run to run. */
+    /** Classifies a failure by its root cause, ignoring numbers that differ between runs. */
     static String kind(SimulationFailure failure) {
         Throwable cause = failure;
         while (cause.getCause() != null) {
@@ -96,8 +96,8 @@ final class Shrinker {
                         .map(action -> Integer.toString(action.number()))
                         .collect(joining(","));
         return String.format(
-                "shrunk in %d runs to %d actions, after which it still fails so: %s%n%s%n"
-                        + "replay these with: %s, and only %s",
+                "shrunk in %d runs to %d actions, which still fail with: "
+                        + "%s%n%s%nreplay these with: %s, and only %s",
                 runs,
                 left.size(),
                 failure.what(),

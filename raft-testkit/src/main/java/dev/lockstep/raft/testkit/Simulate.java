@@ -6,14 +6,18 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * The command {@code raft-testkit/simulate --seeds N [--from S] [--only 1,5,9] [--trace] [--shrink
- * SECONDS]}.
- */
+/** Implements the {@code raft-testkit/simulate} command, which runs a range of simulation seeds. */
 public final class Simulate {
     private static final int TRACED_EVENTS = 20_000;
     private static final String USAGE =
-            "usage: simulate --seeds N [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]";
+            """
+            usage: simulate [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]
+              --seeds N         Number of seeds to run. Default: 100.
+              --from S          First seed. Default: 1.
+              --only 1,5,9      Inject only the faults with these numbers.
+              --trace           Print the last 20,000 events of a failure instead of 60.
+              --shrink SECONDS  Time spent reducing a failure's faults; 0 disables. Default: 20.\
+            """;
 
     private final List<SimulationReport> reports = new ArrayList<>();
     private final List<Long> failed = new ArrayList<>();
@@ -29,9 +33,10 @@ public final class Simulate {
     }
 
     /**
-     * Runs seeds one after the other and prints figures, the sum of them in the last line.
+     * Runs the seeds in order and prints their statistics, with totals on the last line. Exits with
+     * 1 if a seed fails or required coverage is missing, and with 2 for an unknown option.
      *
-     * @param arguments as in the command
+     * @param arguments {@code [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]}
      */
     public static void main(String[] arguments) {
         System.exit(run(arguments, System.out));
@@ -82,10 +87,11 @@ public final class Simulate {
         for (long seed = from; seed < from + seeds; seed++) {
             runOne(seed);
         }
-        out.print(Expected.table(reports));
-        boolean blind = seeds >= Expected.FAIR_NUMBER && !Expected.missing(reports).isEmpty();
+        out.print(CoverageGoals.table(reports));
+        boolean blind =
+                seeds >= CoverageGoals.MIN_SEEDS && !CoverageGoals.missing(reports).isEmpty();
         if (blind) {
-            out.println("VIOLATION: never reached: " + Expected.missing(reports));
+            out.println("VIOLATION: never reached: " + CoverageGoals.missing(reports));
         }
         out.println(sum());
         return failed.isEmpty() && !blind ? 0 : 1;

@@ -6,7 +6,7 @@ import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.time.Duration;
 
-/** Asks one machine after the other for something, one thing at a time. */
+/** Sends one request at a time, each to a random machine. */
 final class SimulatedClient<I, O> {
     private static final long MAX_STALE_NANOS = 3_000_000_000L;
 
@@ -17,7 +17,7 @@ final class SimulatedClient<I, O> {
     private final int number;
     private boolean stopped;
 
-    /** How far in the log the client's own answers have reached. */
+    /** The highest log index that this client has observed. */
     private long seenIndex;
 
     SimulatedClient(SimulatedCluster cluster, Workload<I, O> workload, int number) {
@@ -32,7 +32,7 @@ final class SimulatedClient<I, O> {
         think();
     }
 
-    /** Asks for nothing new. */
+    /** Stops new requests. */
     void stop() {
         stopped = true;
     }
@@ -51,7 +51,7 @@ final class SimulatedClient<I, O> {
         SimulatedMachine machine = random.pick(cluster.machines());
         if (machine.isResponsive()) {
             I input = workload.application().draw(random);
-            new Attempt<>(workload, machine, number, input)
+            new ClientOperation<>(workload, machine, number, input)
                     .at(randomLevel())
                     .then(this::ended)
                     .begin();
@@ -60,7 +60,7 @@ final class SimulatedClient<I, O> {
         }
     }
 
-    private void ended(Attempt<I, O> attempt, Operation.Outcome outcome) {
+    private void ended(ClientOperation<I, O> attempt, Operation.Outcome outcome) {
         seenIndex = Math.max(seenIndex, attempt.seenIndex());
         think();
     }

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The machines of one run, and what they share. */
+/** The machines of one run, with their shared network, time and safety checker. */
 final class SimulatedCluster {
     static final GroupId GROUP = GroupId.of("registers");
 
@@ -30,11 +30,11 @@ final class SimulatedCluster {
     private final List<PeerAddress> peers = new ArrayList<>();
     private final List<NodeId> founders = new ArrayList<>();
 
-    /** Those in service. */
+    /** The machines in service; excludes unused spares. */
     private final List<SimulatedMachine> machines = new ArrayList<>();
 
     private final ArrayDeque<SimulatedMachine> spares = new ArrayDeque<>();
-    private int lives;
+    private int processCount;
 
     SimulatedCluster(VirtualTime time, FaultPlan plan, Supplier<StateMachine> application) {
         this.time = time;
@@ -47,8 +47,8 @@ final class SimulatedCluster {
                                 : MessageCodec.BY_REFERENCE);
         this.safety = new SafetyChecker(time::fail, time.sometimes()::hit);
         network.setFaults(plan.network());
-        // A transport delivers at most once; the protocol itself bears more, and is shown to. Only
-        // a forwarded command would be appended as often as it comes; one of a session may be.
+        // A real transport delivers at most once. The protocol also tolerates duplicates, except of
+        // a forwarded command outside a session, which would be appended once per delivery.
         network.repeatOnly(
                 message ->
                         !(message instanceof ForwardProposal forward
@@ -67,7 +67,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** Where the group has a witness, the first spare is to take its place. */
+    /** If the group has a witness, the first spare is a witness too, so that it can replace it. */
     private static boolean isWitness(FaultPlan plan, int number) {
         return plan.witness() > 0 && (number == plan.witness() || number == plan.nodes() + 1);
     }
@@ -92,13 +92,13 @@ final class SimulatedCluster {
         return plan.options();
     }
 
-    /** Where those are that are in service: a host that never runs would hold the founding up. */
+    /** Lists only machines in service, because a host that never starts would block bootstrap. */
     List<PeerAddress> peers() {
         List<NodeId> inService = nodes();
         return peers.stream().filter(peer -> inService.contains(peer.node())).toList();
     }
 
-    /** Who founds the group: all but the spares. */
+    /** Returns the initial voters: all machines except the spares. */
     List<NodeId> founders() {
         return founders;
     }
@@ -107,7 +107,7 @@ final class SimulatedCluster {
         return founders.contains(machine.node());
     }
 
-    /** Takes a spare into service, which has never run; null when there is none left. */
+    /** Puts an unused spare into service; returns null if none is left. */
     @Nullable SimulatedMachine takeSpare() {
         SimulatedMachine spare = spares.poll();
         if (spare != null) {
@@ -124,17 +124,17 @@ final class SimulatedCluster {
         return machines.stream().map(SimulatedMachine::node).toList();
     }
 
-    /** Those that aren't lost for good. */
+    /** Returns the machines that are not permanently lost. */
     List<SimulatedMachine> alive() {
         return machines.stream().filter(machine -> !machine.isLost()).toList();
     }
 
-    /** Those of them that have a state. */
+    /** Returns the surviving machines that are not witnesses. */
     List<SimulatedMachine> aliveWithState() {
         return alive().stream().filter(machine -> !machine.isWitness()).toList();
     }
 
-    /** Whoever leads, as far as it knows, in the latest term; null when nobody does. */
+    /** Returns the machine that claims leadership in the highest term, or null. */
     @Nullable SimulatedMachine leader() {
         SimulatedMachine latest = null;
         for (SimulatedMachine machine : machines) {
@@ -145,8 +145,8 @@ final class SimulatedCluster {
         return latest;
     }
 
-    int nextLife() {
-        return lives++;
+    int nextProcessId() {
+        return processCount++;
     }
 
     private final class Versions implements WireRoundTrip.Versions {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
@@ -17,19 +18,19 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of a machine: a process that runs the production host, and its replica of the group. An
- * operator may take the group from the host, which runs on; then another replica is opened.
+ * One process on a machine, running the production host and its replica of the group. If the group
+ * is removed from the running host, a new replica is opened.
  */
 final class SimulatedHost {
     private static final int SEGMENT_BYTES = 64 << 10;
 
-    /** Little enough that busy worlds come to the bound. */
+    /** Small enough that busy runs reach the limit. */
     private static final int LOG_BYTES = 12 * SEGMENT_BYTES;
 
     private final SimulatedMachine machine;
     private final SimulatedCluster cluster;
     private final VirtualTime time;
-    private final FaultWatch watch;
+    private final HostMonitor watch;
     private final SimulatedProcess process;
     private @Nullable RaftHost host;
     private @Nullable RaftGroup group;
@@ -43,44 +44,43 @@ final class SimulatedHost {
         this.machine = machine;
         this.cluster = cluster;
         this.time = cluster.time();
-        this.watch = new FaultWatch(machine, cluster);
+        this.watch = new HostMonitor(machine, cluster);
         this.process =
                 new SimulatedProcess(
                         time,
                         machine.clock(),
                         cluster.plan().scheduling(),
                         machine.node().value(),
-                        cluster.nextLife());
+                        cluster.nextProcessId());
     }
 
     SimulatedProcess process() {
         return process;
     }
 
-    FaultWatch watch() {
+    HostMonitor watch() {
         return watch;
     }
 
-    /** Null until it is open, and while it is being removed. */
+    /** Returns the group, or null before it is opened and during its removal. */
     @Nullable RaftGroup group() {
         return group;
     }
 
-    /** The application's, as its replica has it; null for a witness. */
+    /** Returns the replica's state machine, or null for a witness. */
     @Nullable FlippableMachine state() {
         return state;
     }
 
-    /** Whether its group is just being taken from it. */
     boolean isRemoving() {
         return removing;
     }
 
     /**
-     * Starts on what the machine's disk holds.
+     * Starts the host on the machine's disk.
      *
-     * @param random the machine's
-     * @param life its number among the machine's
+     * @param random the machine's random stream
+     * @param life the machine's boot count
      */
     void start(SeededRandom random, int life) {
         Disk mounted = machine.disk().mount();
@@ -97,20 +97,19 @@ final class SimulatedHost {
 
     private void start(Disk mounted, SeededRandom random, int life) throws IOException {
         boolean onSecondLoop = random.fork("loop " + life).nextBoolean();
+        Storage storage =
+                cluster.safety()
+                        .watch(
+                                machine.node(),
+                                FileStorage.on(mounted, random.fork("storage " + life))
+                                        .withSegmentBytes(SEGMENT_BYTES)
+                                        .withLogBytes(LOG_BYTES));
         RaftHost running =
                 RaftHost.builder()
                         .cluster("simulation")
                         .node(machine.node().value())
                         .peers(cluster.peers())
-                        .storage(
-                                cluster.safety()
-                                        .watch(
-                                                machine.node(),
-                                                FileStorage.on(
-                                                                mounted,
-                                                                random.fork("storage " + life))
-                                                        .withSegmentBytes(SEGMENT_BYTES)
-                                                        .withLogBytes(LOG_BYTES)))
+                        .storage(RecoveryObserver.wrap(storage, watch::recovered))
                         .transport(
                                 cluster.network()
                                         .transport(
@@ -127,7 +126,8 @@ final class SimulatedHost {
                         .start();
         host = running;
         if (onSecondLoop) {
-            // What a host is asked for first has its place on the first loop, be it nothing.
+            // The first group that a host hears of takes the first core loop, even if it does not
+            // exist.
             CompletableFuture<Void> unused = running.remove("nothing");
             time.sometimes().hit("core on a second loop");
         }
@@ -146,10 +146,10 @@ final class SimulatedHost {
     }
 
     /**
-     * Takes the group, which is open, from the host, and opens it again.
+     * Closes and removes the group, then opens it again.
      *
-     * @param isOut whether the leader says, when it is asked again, that it is no member
-     * @return false when the process died in it
+     * @param isOut rechecks with the leader that this host is not a member
+     * @return false if the process crashed during the call
      */
     boolean removeGroup(BooleanSupplier isOut) {
         RaftHost running = Objects.requireNonNull(host);
@@ -164,7 +164,8 @@ final class SimulatedHost {
                             running.remove(name),
                             why -> {
                                 if (why instanceof NotDone && isOut.getAsBoolean()) {
-                                    // It was away when it was taken out, and hasn't heard of it.
+                                    // The replica was unreachable when it was removed and has not
+                                    // learned of it.
                                     time.sometimes().hit("group removed though its log names it");
                                     after(
                                             running.removeThoughMember(name),
@@ -182,20 +183,21 @@ final class SimulatedHost {
     }
 
     private void removed(RaftHost running, @Nullable Throwable why) {
-        time.recent().note(() -> machine.node() + " has removed its replica, but for " + why);
+        time.recent()
+                .note(() -> machine.node() + " replica removal: " + (why == null ? "done" : why));
         if (why == null) {
             time.sometimes().hit("group removed from a host that runs");
         }
         if (why == null || why instanceof NotDone) {
             openAgain(running);
         } else {
-            machine.kill(); // its disk is failing or full; it comes back as whoever is there
+            machine.kill(); // failing or full disk; restart with whatever it holds
         }
     }
 
     private void openAgain(RaftHost running) {
         RaftGroup ending = running.group(SimulatedCluster.GROUP.name());
-        if (ending != null) { // the removal was given up
+        if (ending != null) { // the removal was abandoned
             after(ending.stopped(), why -> openAgain(running));
             return;
         }

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated machine: a disk and a clock that stay, and what was done to it; and one life after
- * the other, each a {@link SimulatedHost}.
+ * A machine whose disk, clock and fault history survive restarts. Each boot creates a new {@link
+ * SimulatedHost}.
  */
 final class SimulatedMachine {
     private final SimulatedCluster cluster;
@@ -29,13 +29,13 @@ final class SimulatedMachine {
     private final SeededRandom random;
     private final SimulatedDisk disk;
 
-    /** What the application keeps durably itself; null when it doesn't. */
+    /** The application's own durable store, or null if it has none. */
     private final @Nullable SimulatedStore store;
 
     private final MachineClock clock;
-    private int lives;
+    private int boots;
 
-    /** The present life, or the last one; null before the first. */
+    /** The current or last process; null before the first boot. */
     private @Nullable SimulatedHost host;
 
     private boolean held;
@@ -90,7 +90,7 @@ final class SimulatedMachine {
         return application == null;
     }
 
-    /** The application's state in the present life. */
+    /** Returns the state machine of the current process. */
     StateMachine machine() {
         return Objects.requireNonNull(state());
     }
@@ -103,7 +103,7 @@ final class SimulatedMachine {
         return host != null && host.process().alive();
     }
 
-    /** Whether a client in this process could do something now. */
+    /** Returns whether a client in this process can make a call now. */
     boolean isResponsive() {
         return host != null
                 && host.process().alive()
@@ -124,24 +124,24 @@ final class SimulatedMachine {
         return isUp() && open != null && open.status().role() == Role.LEADER;
     }
 
-    /** Of its replica; 0 where none is open. */
+    /** Returns the replica's term, or 0 if none is open. */
     long term() {
         RaftGroup open = group();
         return open == null ? 0 : open.status().term();
     }
 
-    /** Whether it leads and says that it needs witnesses. */
+    /** Returns whether this is a leader whose commits depend on a witness. */
     boolean runsOnWitness() {
         RaftGroup open = group();
         return isUp() && open != null && open.status().runsOnWitness();
     }
 
-    /** Keeps it from booting, or lets it again. */
+    /** Prevents or allows booting. */
     void hold(boolean down) {
         held = down;
     }
 
-    /** A bit of its state is another from now on, until it boots again. */
+    /** Corrupts the state hash until the next boot or snapshot restore. */
     void flip(long bits) {
         FlippableMachine state = state();
         if (isUp() && state != null) {
@@ -155,12 +155,14 @@ final class SimulatedMachine {
         return state != null && state.isFlipped();
     }
 
-    /** Whether a bit of its state was another in any life. */
+    /** Returns whether the state was ever corrupted, in any process. */
     boolean wasFlipped() {
         return everFlipped;
     }
 
-    /** Its disk was damaged: it may refuse to start or to go on, by name, and is lost then. */
+    /**
+     * Marks the disk as corrupt, which permits the host to stop or fail to start with a fault code.
+     */
     void damaged() {
         damaged = true;
     }
@@ -169,23 +171,23 @@ final class SimulatedMachine {
         return damaged;
     }
 
-    /** No life of it will go on: its disk's damage keeps them from that. */
+    /** Marks the machine as permanently unusable because of disk corruption. */
     void lost() {
         lost = true;
     }
 
-    /** It has refused for good, after its disk was damaged, or was taken out of service. */
+    /** Returns whether the machine is permanently unusable or retired. */
     boolean isLost() {
         return lost;
     }
 
-    /** Ends it for good. */
+    /** Stops the machine permanently. */
     void retire() {
         kill();
         lost = true;
     }
 
-    /** Ends it and empties its disk, when it is no member any more: another replica comes back. */
+    /** Kills and wipes a machine that is no longer a member; it returns as a new incarnation. */
     void rebuild() {
         kill();
         wipe();
@@ -193,17 +195,17 @@ final class SimulatedMachine {
         rebuilt = true;
     }
 
-    /** Whether it was emptied once: old configurations may name what it was before. */
+    /** Returns whether the replica was ever erased; old configurations may list its predecessor. */
     boolean isRebuilt() {
         return rebuilt;
     }
 
     /**
-     * Takes the group from its host, which runs on, when it is no member any more, and opens it
-     * again: another replica comes back.
+     * Removes the group from a running host that is no longer a member, and reopens it as a new
+     * incarnation.
      *
-     * @param isOut whether the leader says, when it is asked again, that it is no member
-     * @return whether it could be asked for that
+     * @param isOut rechecks with the leader that this host is not a member
+     * @return whether the removal was started
      */
     boolean removeGroup(BooleanSupplier isOut) {
         SimulatedHost running = host;
@@ -214,27 +216,27 @@ final class SimulatedMachine {
         return running.removeGroup(isOut);
     }
 
-    /** Whether its group is just being taken from its host, so that it is asked for nothing. */
+    /** Returns whether the group is being removed, during which the host gets no requests. */
     boolean isRemoving() {
         return host != null && host.isRemoving() && isUp();
     }
 
-    /** Whether the group knows its node under another incarnation, since it was wiped. */
+    /** Returns whether the group still lists an incarnation of this node whose data is lost. */
     boolean isAmnesiac() {
         return host != null && host.watch().isAmnesiac();
     }
 
-    /** Its replica is more than a founder. */
+    /** Records that the replica has completed bootstrap. */
     void founded() {
         founded = true;
     }
 
-    /** Whether it has been more than a founder once. */
+    /** Returns whether the replica has ever completed bootstrap. */
     boolean isFounded() {
         return founded;
     }
 
-    /** Whether it speaks the wire format of the next version, in the present life. */
+    /** Returns whether the current process uses the {@link NextVersion} wire format. */
     boolean isNextVersion() {
         return nextVersion;
     }
@@ -244,17 +246,17 @@ final class SimulatedMachine {
         if (isUp() || held || lost) {
             return;
         }
-        lives++;
+        boots++;
         if (cluster.plan().upgrades()) {
-            upgrade(random.fork("version " + lives).nextBoolean());
+            upgrade(random.fork("version " + boots).nextBoolean());
         }
         time.recent().note(() -> node + " boots");
         SimulatedHost next = new SimulatedHost(this, cluster);
         host = next;
-        next.start(random, lives);
+        next.start(random, boots);
     }
 
-    /** The application's state for a replica that is opened now; null for a witness. */
+    /** Creates the state machine for a replica that is being opened; returns null for a witness. */
     @Nullable FlippableMachine newState() {
         if (application == null) {
             return null;
@@ -266,7 +268,7 @@ final class SimulatedMachine {
         return new FlippableDurableMachine(new StoredMachine(application, store));
     }
 
-    /** Replaces its disk by an empty one, on which the application's own state was, too. */
+    /** Erases the disk and the application's own store. */
     void wipe() {
         disk.wipe();
         if (store != null) {
@@ -275,20 +277,20 @@ final class SimulatedMachine {
     }
 
     private void upgrade(boolean toNext) {
-        if (lives > 1 && toNext != nextVersion) {
+        if (boots > 1 && toNext != nextVersion) {
             time.sometimes().hit(toNext ? "upgraded in a restart" : "downgraded in a restart");
         }
         nextVersion = toNext;
     }
 
-    /** SIGKILL. */
+    /** Kills the process as SIGKILL does; unsynced writes survive. */
     void kill() {
         time.recent().note(() -> node + " is killed");
         end();
         disk.kill();
     }
 
-    /** The machine loses its power, and what its disk hadn't synced. */
+    /** Cuts the power; unsynced writes may be lost. */
     void losePower() {
         time.recent().note(() -> node + " loses power");
         end();
@@ -301,7 +303,7 @@ final class SimulatedMachine {
         }
     }
 
-    /** Whether its process has given up, and waits for somebody to end it. */
+    /** Returns whether the replica has halted or failed to start, and needs a restart. */
     boolean isStopped() {
         return host != null && host.watch().isStopped();
     }

@@ -15,26 +15,25 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store of one machine's application, as a database is that commits in order and syncs in the
- * background: the commits that a crash leaves are some of the first, and at least those before the
- * last sync. It stays when processes come and go.
+ * Models an application's database, which commits in order and syncs in the background. It survives
+ * restarts. A crash keeps a prefix of the commits that includes all synced ones.
  */
 final class SimulatedStore {
     private final SeededRandom random;
     private final Sometimes sometimes;
 
-    /** Whether a restore clears it first, and not in one transaction with what it loads. */
+    /** Whether a restore clears the store first instead of replacing its contents atomically. */
     private final boolean clearsFirst;
 
     private final List<Commit> commits = new ArrayList<>();
 
-    /** So many of them are durable. */
+    /** The number of durable commits. */
     private int synced;
 
     /**
      * One transaction.
      *
-     * @param restored the state that took the place of all before; null when none did
+     * @param restored a snapshot that replaced all earlier state, or null
      */
     record Commit(@Nullable Payload restored, List<Command> commands, List<Note> notes) {}
 
@@ -44,7 +43,7 @@ final class SimulatedStore {
         this.clearsFirst = random.nextBoolean();
     }
 
-    /** What wasn't synced is lost, from some commit on; what is left isn't synced by that. */
+    /** Drops a random suffix of the unsynced commits. The rest remain unsynced. */
     void crash() {
         int kept = synced + random.nextInt(commits.size() - synced + 1);
         if (kept < commits.size()) {
@@ -64,7 +63,7 @@ final class SimulatedStore {
         synced = commits.size();
     }
 
-    /** Durably. */
+    /** Erases the store durably. */
     void clear() {
         commits.clear();
         synced = 0;
@@ -76,7 +75,7 @@ final class SimulatedStore {
         }
     }
 
-    /** The notes as they are after all commits. */
+    /** Returns the notes as of the last commit. */
     List<Note> notes() {
         TreeMap<Long, Note> kept = new TreeMap<>();
         for (Commit commit : commits) {
@@ -97,11 +96,7 @@ final class SimulatedStore {
         return List.copyOf(kept.values());
     }
 
-    /**
-     * Does again what is in the commits.
-     *
-     * @param fresh in its first state
-     */
+    /** Replays all commits into a state machine that is in its initial state. */
     void loadInto(StateMachine fresh) throws IOException {
         for (Commit commit : commits) {
             Payload restored = commit.restored();

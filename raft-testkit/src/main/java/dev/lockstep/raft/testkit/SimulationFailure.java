@@ -4,7 +4,10 @@ import static java.util.stream.Collectors.joining;
 
 import java.util.List;
 
-/** A run in which a promise was broken; its message says which, and how to run it again. */
+/**
+ * Thrown when a simulation fails a check. The message states the violation, how to replay the run,
+ * its faults and its last events.
+ */
 public final class SimulationFailure extends AssertionError {
     private static final long serialVersionUID = 1;
 
@@ -35,12 +38,12 @@ public final class SimulationFailure extends AssertionError {
         this.what = cause.what;
     }
 
-    /** The same, and what a shorter run of the same kind is. */
+    /** Returns a copy whose message also describes the shrunk run. */
     SimulationFailure shrunk(String shorter) {
         return new SimulationFailure(getMessage() + "\n" + shorter, this);
     }
 
-    /** What went wrong, in a line. */
+    /** Returns the violation without the run's details. */
     String what() {
         return what;
     }

@@ -10,14 +10,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs of an application's own state machine; made by {@link RaftSimulation#of}. Immutable: each
- * method but {@link #run} returns a copy.
+ * Configures and runs simulations of an application's state machine. Obtain an instance from {@link
+ * RaftSimulation#of}. Instances are immutable: every method except {@link #run} returns a copy.
  *
- * <p>What is asked of the machine: every replica answers the same command at the same place of the
- * log with the same bytes; one that starts afresh and applies the same log gives the same answers,
- * and then answers every question as each replica does. With that, the order of the log explains
- * every answer that any client got, and agrees with the order in which clients saw things happen:
- * so the group is linearizable, whatever the machine does.
+ * <p>The state machine must be deterministic. All replicas must return the same bytes for the
+ * command at a given index, and a new instance that applies the same log must return the same
+ * command and query results. The simulator also checks that log order explains every client's
+ * results and agrees with real-time order. This proves linearizability without a model of the
+ * application.
  */
 public final class SimulationOf {
     private static final int SHRINK_SECONDS = 10;
@@ -48,46 +48,47 @@ public final class SimulationOf {
         this.only = only;
     }
 
-    /** Where clients get commands; they must come from nothing but the given random numbers. */
+    /** Sets the command generator, which must depend only on the random stream passed to it. */
     public SimulationOf commands(Function<SeededRandom, Payload> source) {
         return new SimulationOf(machine, source, questions, model, plan, only);
     }
 
-    /** Where clients get questions; without it they ask none. */
+    /** Sets the query generator. Without one, clients do not read. */
     public SimulationOf questions(Function<SeededRandom, Payload> source) {
         return new SimulationOf(machine, commands, source, model, plan, only);
     }
 
     /**
-     * What a correct service would answer, written another way than the machine: then the clients'
-     * history is checked against it too.
+     * Sets a model, written independently of the state machine, against which the client history is
+     * also checked.
      */
     public SimulationOf like(Model<?, Payload, Payload> correct) {
         return new SimulationOf(machine, commands, questions, correct, plan, only);
     }
 
-    /** The world of every run, instead of one that belongs to its seed. */
+    /** Sets the plan for every run instead of deriving it from the seed. */
     public SimulationOf in(FaultPlan world) {
         return new SimulationOf(machine, commands, questions, model, seed -> world, only);
     }
 
-    /** Does only those of a seed's faults, by their numbers, as a failure names them. */
+    /** Restricts a run to the faults with the given numbers, as listed in a failure message. */
     public SimulationOf only(Integer... faults) {
         return new SimulationOf(machine, commands, questions, model, plan, Set.of(faults));
     }
 
     /**
-     * Runs one seed; equal seeds take the same steps.
+     * Runs one seed on the calling thread. The same seed always produces the same run.
      *
-     * @return its figures
-     * @throws SimulationFailure when a promise is broken, by the machine or by Lockstep: which,
-     *     with what faults, and with how few of them
-     * @throws IllegalStateException when there are no {@link #commands}
+     * @return the run's statistics
+     * @throws SimulationFailure if the state machine or Lockstep fails a check; the message lists
+     *     the faults and, unless {@link #only} was used, a reduced set that still fails
+     * @throws IllegalStateException if {@link #commands} was not called
      */
     public SimulationReport run(long seed) {
         Function<SeededRandom, Payload> source = commands;
         if (source == null) {
-            throw new IllegalStateException("a simulation needs commands(…)");
+            throw new IllegalStateException(
+                    "the simulation has no command generator; call commands(...) before run(seed)");
         }
         RaftSimulation simulation =
                 new RaftSimulation(

@@ -3,23 +3,23 @@ package dev.lockstep.raft.testkit;
 import java.util.Map;
 
 /**
- * The figures of a run that kept all promises.
+ * Holds the statistics of a run that passed all checks.
  *
- * @param seed replays it
- * @param nodes how many hosts
- * @param virtualNanos how long it was for them
- * @param realNanos how long it took
- * @param cpuNanos how much of a core that was
- * @param events how many events were executed
- * @param elections how many leaders were elected
- * @param faults what was done to the cluster, and how often
- * @param sometimes what happened of what should happen in some runs, and how often
- * @param messages how many were sent
- * @param messagesLost how many of them never arrived
- * @param ok operations that took effect
- * @param unknown operations of unknown outcome
- * @param failed operations that surely had no effect
- * @param trace equal for equal seeds, on every machine
+ * @param seed the seed that replays the run
+ * @param nodes the initial number of hosts
+ * @param virtualNanos the elapsed virtual time
+ * @param realNanos the elapsed real time
+ * @param cpuNanos the CPU time used
+ * @param events the number of events executed
+ * @param elections the number of leaders elected
+ * @param faults the number of faults injected, by kind
+ * @param sometimes how often each coverage condition was reached
+ * @param messages the number of messages sent
+ * @param messagesLost the number of messages dropped
+ * @param ok the number of operations that succeeded
+ * @param unknown the number of operations with an unknown outcome
+ * @param failed the number of operations known to have had no effect
+ * @param trace a hash of all events, identical for the same seed on every machine
  */
 public record SimulationReport(
         long seed,
@@ -37,12 +37,11 @@ public record SimulationReport(
         long unknown,
         long failed,
         long trace) {
-    /** How many faults there were. */
     long faultCount() {
         return faults.values().stream().mapToLong(count -> count).sum();
     }
 
-    /** One line. */
+    /** Returns a one-line summary. */
     @Override
     public String toString() {
         return String.format(

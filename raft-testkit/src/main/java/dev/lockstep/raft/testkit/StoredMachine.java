@@ -15,15 +15,13 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An application's state machine in one process, whose state is kept in a {@link SimulatedStore}.
- */
+/** Makes an application's state machine durable by recording it in a {@link SimulatedStore}. */
 final class StoredMachine implements DurableStateMachine {
     private final Supplier<StateMachine> application;
     private final SimulatedStore store;
     private StateMachine machine;
 
-    /** Since the last commit. */
+    /** The commands applied since the last commit. */
     private final List<Command> commands = new ArrayList<>();
 
     private @Nullable Payload restored;

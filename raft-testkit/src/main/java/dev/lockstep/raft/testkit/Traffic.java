@@ -1,21 +1,20 @@
 package dev.lockstep.raft.testkit;
 
 /**
- * How much the clients of a run ask for.
+ * Describes the client workload of a run.
  *
- * @param clients how many there are, each with one thing at a time
- * @param sessions how many more there are that write in sessions
- * @param window how many commands each of these has under way at once
- * @param maxThinkNanos how long a client waits at most, half of that on average, before it asks
- *     again
- * @param floodCommands the most that is proposed at once in a flood
+ * @param clients the number of clients without a session, each with one request in flight
+ * @param sessions the number of additional clients that write in sessions
+ * @param window the number of commands in flight per session
+ * @param maxThinkNanos the maximum pause between a client's requests; the mean is half of it
+ * @param floodCommands the maximum number of commands proposed in one burst
  */
 public record Traffic(
         int clients, int sessions, int window, long maxThinkNanos, int floodCommands) {
-    /** Enough to keep a cluster at work. */
+    /** A workload that keeps a cluster busy. */
     public static final Traffic BUSY = new Traffic(6, 2, 2, 60_000_000, 20);
 
-    /** The same clients, which wait for so long at most. */
+    /** Returns a copy with the given maximum pause. */
     Traffic thinking(long newMaxThinkNanos) {
         return new Traffic(clients, sessions, window, newMaxThinkNanos, floodCommands);
     }

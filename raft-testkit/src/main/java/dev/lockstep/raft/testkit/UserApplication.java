@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Somebody's state machine, with the commands and questions that they give. */
-final class UserApplication implements Application<UserApplication.Asked, Payload> {
+/** Adapts a user's state machine and its command and query generators. */
+final class UserApplication implements Application<UserApplication.Request, Payload> {
     private static final double QUESTIONS = 0.4;
     private static final int MOST_QUESTIONS_KEPT = 500;
 
@@ -26,10 +26,8 @@ final class UserApplication implements Application<UserApplication.Asked, Payloa
     private final @Nullable Model<?, Payload, Payload> model;
     private final Set<Payload> asked = new LinkedHashSet<>();
 
-    /**
-     * @param payload a command, or a question
-     */
-    record Asked(Payload payload, boolean read) {}
+    /** A command or a query. */
+    record Request(Payload payload, boolean read) {}
 
     UserApplication(
             Supplier<? extends StateMachine> machine,
@@ -48,7 +46,7 @@ final class UserApplication implements Application<UserApplication.Asked, Payloa
     }
 
     @Override
-    public Asked draw(SeededRandom random) {
+    public Request draw(SeededRandom random) {
         if (questions == null || !random.chance(QUESTIONS)) {
             return drawForFlood(random);
         }
@@ -56,45 +54,45 @@ final class UserApplication implements Application<UserApplication.Asked, Payloa
         if (asked.size() < MOST_QUESTIONS_KEPT) {
             asked.add(question);
         }
-        return new Asked(question, true);
+        return new Request(question, true);
     }
 
     @Override
-    public Asked drawForFlood(SeededRandom random) {
-        return new Asked(commands.apply(random), false);
+    public Request drawForFlood(SeededRandom random) {
+        return new Request(commands.apply(random), false);
     }
 
     @Override
-    public boolean isRead(Asked input) {
+    public boolean isRead(Request input) {
         return input.read();
     }
 
     @Override
-    public Payload encode(long id, Asked input) {
+    public Payload encode(long id, Request input) {
         return input.payload();
     }
 
     @Override
-    public Payload decode(Asked input, Payload answer) {
+    public Payload decode(Request input, Payload answer) {
         return answer;
     }
 
     @Override
-    public List<Payload> questions() {
+    public List<Payload> finalQueries() {
         return new ArrayList<>(asked);
     }
 
     @Override
-    public Verdict check(List<Operation<Asked, Payload>> history) {
+    public Verdict check(List<Operation<Request, Payload>> history) {
         return model == null
                 ? new Verdict(Verdict.Kind.LINEARIZABLE, 0, "")
                 : check(model, history);
     }
 
     private static <S> Verdict check(
-            Model<S, Payload, Payload> model, List<Operation<Asked, Payload>> history) {
+            Model<S, Payload, Payload> model, List<Operation<Request, Payload>> history) {
         return new LinearizabilityChecker<>(
-                        new Model<S, Asked, Payload>() {
+                        new Model<S, Request, Payload>() {
                             @Override
                             public S initial() {
                                 return model.initial();
@@ -102,17 +100,17 @@ final class UserApplication implements Application<UserApplication.Asked, Payloa
 
                             @Override
                             public @Nullable S step(
-                                    S state, Asked input, @Nullable Payload output) {
+                                    S state, Request input, @Nullable Payload output) {
                                 return model.step(state, input.payload(), output);
                             }
 
                             @Override
-                            public Object partition(Asked input) {
+                            public Object partition(Request input) {
                                 return model.partition(input.payload());
                             }
 
                             @Override
-                            public boolean readOnly(Asked input) {
+                            public boolean readOnly(Request input) {
                                 return input.read();
                             }
                         })

@@ -8,20 +8,19 @@ import dev.lockstep.raft.transport.netty.WireFrames;
 import java.io.IOException;
 
 /**
- * The production wire format, there and back; what comes out must say what went in. Where hosts run
- * different versions, what one of the next version sends has fields in it that this version doesn't
- * know; such a host sees whether they are there.
+ * Encodes and decodes each message with the production codec and checks that it is unchanged. A
+ * {@link NextVersion} host adds unknown fields when sending and checks for them when receiving.
  */
 final class WireRoundTrip implements MessageCodec {
     private final WireFrames frames = new WireFrames();
     private final Versions versions;
 
-    /** Which versions hosts run. */
+    /** Tracks the wire version of each host. */
     interface Versions {
-        /** Whether a host runs the next version at the moment. */
+        /** Returns whether the host currently runs the later version. */
         boolean isNext(NodeId node);
 
-        /** Something was sent from one version to the other. */
+        /** Records a message between different versions. */
         void crossed(boolean toNext);
     }
 
@@ -44,14 +43,15 @@ final class WireRoundTrip implements MessageCodec {
                 frame = NextVersion.extended(frame);
             }
             if (toNext && fromNext != NextVersion.isExtended(frame)) {
-                throw new SimulationError("the next version's fields of " + envelope);
+                throw new SimulationError(
+                        "extension fields do not match the sender's version: " + envelope);
             }
             read = frames.decode(frame, from);
         } catch (IOException | RuntimeException e) {
-            throw new SimulationError("what was encoded can't be decoded, " + envelope, e);
+            throw new SimulationError("wire round trip failed for " + envelope, e);
         }
         if (!read.equals(envelope)) {
-            throw new SimulationError(envelope + " was encoded and is decoded as " + read);
+            throw new SimulationError(envelope + " was decoded as " + read);
         }
         return read;
     }

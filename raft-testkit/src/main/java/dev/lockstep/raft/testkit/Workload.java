@@ -12,22 +12,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The clients of a run and what they did together. */
+/** The clients of a run and their combined history. */
 final class Workload<I, O> {
     private final History<I, O> history = new History<>();
     private final List<SimulatedClient<I, O>> clients = new ArrayList<>();
     private final List<SessionClient<I, O>> sessions = new ArrayList<>();
-    private final Set<Attempt<I, O>> open = new LinkedHashSet<>();
-    private final Map<Payload, Tally> commands = new HashMap<>();
-    private final PlacedAnswers answers = new PlacedAnswers();
+    private final Set<ClientOperation<I, O>> open = new LinkedHashSet<>();
+    private final Map<Payload, ApplyBounds> commands = new HashMap<>();
+    private final ResultIndexChecker answers = new ResultIndexChecker();
     private final SimulatedCluster cluster;
     private final Application<I, O> application;
     private final SeededRandom floods;
     private int lastClient;
     private long ids;
 
-    /** How often a command may have been applied at the least and at the most. */
-    static final class Tally {
+    /** The minimum and maximum number of times that a command may have been applied. */
+    static final class ApplyBounds {
         int done;
         int maybeDone;
     }
@@ -54,10 +54,11 @@ final class Workload<I, O> {
         sessions.forEach(SessionClient::stop);
     }
 
-    /** Lets so many new clients propose one command each, all at once. */
+    /** Proposes a burst of commands, each from a new client. */
     void flood(SimulatedMachine machine, int count) {
         for (int i = 0; i < count && machine.isResponsive(); i++) {
-            new Attempt<>(this, machine, nextClient(), application.drawForFlood(floods)).begin();
+            new ClientOperation<>(this, machine, nextClient(), application.drawForFlood(floods))
+                    .begin();
         }
     }
 
@@ -66,10 +67,10 @@ final class Workload<I, O> {
                 || sessions.stream().anyMatch(session -> session.waiting().findAny().isPresent());
     }
 
-    /** What clients still wait for. */
+    /** Describes the outstanding requests. */
     List<String> waiting() {
         return Stream.concat(
-                        open.stream().map(Attempt::toString),
+                        open.stream().map(ClientOperation::toString),
                         sessions.stream().flatMap(SessionClient::waiting))
                 .toList();
     }
@@ -82,7 +83,7 @@ final class Workload<I, O> {
         return cluster;
     }
 
-    PlacedAnswers answers() {
+    ResultIndexChecker answers() {
         return answers;
     }
 
@@ -90,7 +91,7 @@ final class Workload<I, O> {
         return history;
     }
 
-    /** Each client does one thing at a time, so whoever does another at that time is another. */
+    /** Allocates a client id. Concurrent operations need distinct ids. */
     int nextClient() {
         return lastClient++;
     }
@@ -99,19 +100,19 @@ final class Workload<I, O> {
         return ids++;
     }
 
-    void begun(Attempt<I, O> attempt) {
+    void begun(ClientOperation<I, O> attempt) {
         open.add(attempt);
         if (attempt.isWrite()) {
             begun(attempt.payload());
         }
     }
 
-    /** That command is asked for once more, to be applied once more. */
+    /** Records a proposal, which allows the command to be applied once more. */
     void begun(Payload command) {
-        commands.computeIfAbsent(command, p -> new Tally()).maybeDone++;
+        commands.computeIfAbsent(command, p -> new ApplyBounds()).maybeDone++;
     }
 
-    void ended(Attempt<I, O> attempt, Operation.Outcome outcome) {
+    void ended(ClientOperation<I, O> attempt, Operation.Outcome outcome) {
         open.remove(attempt);
         if (attempt.isWrite()) {
             ended(attempt.payload(), outcome);
@@ -119,7 +120,7 @@ final class Workload<I, O> {
     }
 
     void ended(Payload command, Operation.Outcome outcome) {
-        Tally tally = commands.getOrDefault(command, new Tally());
+        ApplyBounds tally = commands.getOrDefault(command, new ApplyBounds());
         switch (outcome) {
             case OK -> tally.done++;
             case FAILED -> tally.maybeDone--;
@@ -127,8 +128,7 @@ final class Workload<I, O> {
         }
     }
 
-    /** By command, how often it may have been applied. */
-    Map<Payload, Tally> commands() {
+    Map<Payload, ApplyBounds> commands() {
         return commands;
     }
 }

@@ -1,4 +1,8 @@
-/** A cluster in one thread and virtual time, faults to break it with, and checkers that notice. */
+/**
+ * Provides deterministic simulation of a cluster: fault plans, client workloads and end-of-run
+ * checks. A simulation runs on the calling thread in virtual time; start with {@link
+ * dev.lockstep.raft.testkit.RaftSimulation}.
+ */
 @NullMarked
 package dev.lockstep.raft.testkit;
 

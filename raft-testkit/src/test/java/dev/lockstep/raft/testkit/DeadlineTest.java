@@ -29,8 +29,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever is asked of a group ends by the proposal timeout, though nobody else is there: in
- * virtual time, since on a busy machine it ends as late as that is busy.
+ * Every call ends within the proposal timeout even without peers. Uses virtual time, so that
+ * machine load cannot delay it.
  */
 class DeadlineTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -99,7 +99,7 @@ class DeadlineTest {
     }
 
     @Test
-    void ofAGroupThatIsOpenedJustInTime() {
+    void callsEndOnTimeWhenGroupOpensLate() {
         disk.faults().hang(TIMEOUT.toNanos() * 3 / 4);
         RaftGroup unusedSlow = host.open("slow", new RegisterMachine());
         time.runFor(HAND_OFFS.toNanos());

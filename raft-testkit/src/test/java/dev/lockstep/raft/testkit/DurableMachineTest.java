@@ -245,7 +245,7 @@ class DurableMachineTest {
     }
 
     @Test
-    void aSyncThatFailsStopsTheReplicaWithItsLogUncut() throws Exception {
+    void failedSyncHaltsReplicaWithoutCompactingLog() throws Exception {
         start("n1", "n1").failsToSync = true;
         add("n1", 5);
         CompletableFuture<Long> unusedSnapshot = groups.get("n1").snapshot();
@@ -259,7 +259,7 @@ class DurableMachineTest {
 
     /** A directory in a file's place can be opened, and not read. */
     @Test
-    void aSnapshotThatIsNotReadOnceCostsTheStoreNothing() throws Exception {
+    void transientSnapshotReadErrorLeavesStoreIntact() throws Exception {
         options = OPTIONS.with().keptLogBytes(1 << 20).build();
         start("n1", "n1");
         for (int i = 0; i < 3; i++) {
@@ -305,7 +305,7 @@ class DurableMachineTest {
     }
 
     @Test
-    void damageOfTheLogErasesNoStateWhileNobodyBringsAnother() throws Exception {
+    void logCorruptionKeepsStateUntilReplacementArrives() throws Exception {
         start("n1", "n1");
         add("n1", 5);
         stop("n1");
@@ -332,7 +332,7 @@ class DurableMachineTest {
     }
 
     @Test
-    void whoBeganAnewGetsTheGroupsStateInPlaceOfItsFormerOne() throws Exception {
+    void resetReplicaReplacesItsStateWithTheGroups() throws Exception {
         options = OPTIONS.with().keptLogBytes(1 << 20).build();
         String[] all = {"n1", "n2", "n3"};
         for (String node : all) {

@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What the store of a state machine must bear: a disk that fails, and then the power. */
+/** A state machine's store must survive a failed sync followed by a power loss. */
 class FileMachineTest {
     private final ForgetfulFile file = new ForgetfulFile();
 
@@ -30,9 +30,9 @@ class FileMachineTest {
         return machine.query(Payload.EMPTY).asLong();
     }
 
-    /** The log is cut on the word of the last sync. */
+    /** Log compaction relies on the last successful sync. */
     @Test
-    void aSyncCoversWhatWasFoundThoughOneBeforeHadFailed() throws IOException {
+    void syncCoversRecoveredDataAfterEarlierSyncFailure() throws IOException {
         FileMachine first = open();
         add(first, 1);
         first.sync();

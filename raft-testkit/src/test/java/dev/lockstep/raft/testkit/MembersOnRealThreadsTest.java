@@ -227,7 +227,7 @@ class MembersOnRealThreadsTest {
     }
 
     @Test
-    void aServerIsAddedAnotherReplacedAndTheLeaderRemovedWhileClientsGoOn() throws Exception {
+    void addsReplacesAndRemovesMembersUnderLoad() throws Exception {
         startClient();
         startClient();
         startClient();

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 class RaftSimulationTest {
     private static final int SEEDS = Boolean.getBoolean("lockstep.long") ? 1_200 : 500;
 
-    /** Disks that fail and replicas that stop are what these runs are about; nobody reads of it. */
+    /** Disk failures and halted replicas are expected here, so their logs are noise. */
     @BeforeAll
     static void silence() {
         if (LoggerFactory.getLogger("dev.lockstep") instanceof Logger logger) {
@@ -27,10 +27,10 @@ class RaftSimulationTest {
         }
     }
 
-    /** The share of every build; prints what was reached, and fails if anything never was. */
+    /** Prints the coverage table, and fails on a violation or a missed coverage goal. */
     @Test
     @Tag("slow")
-    void keepsEveryPromiseAndReachesEverything() {
+    void seedsPassAllChecksAndReachAllCoverageGoals() {
         ByteArrayOutputStream printed = new ByteArrayOutputStream();
         String[] arguments = {"--seeds", Integer.toString(SEEDS)};
         int exit = Simulate.run(arguments, new PrintStream(printed, true, StandardCharsets.UTF_8));

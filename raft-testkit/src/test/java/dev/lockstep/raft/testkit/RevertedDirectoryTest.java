@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A directory in whose place an older copy is put, with real files and sockets, when nobody but a
- * peer's disk remembers the later one.
+ * Replaces a data directory with an older copy when only a peer's disk records the later boot. Uses
+ * real files and sockets.
  */
 @Timeout(180)
 @Tag("slow")
@@ -186,7 +186,7 @@ class RevertedDirectoryTest {
     }
 
     @Test
-    void anOlderCopyInItsPlaceIsRefusedAndTheRightDirectoryTakenAgain() throws Exception {
+    void olderCopyIsRejectedAndOriginalAcceptedAgain() throws Exception {
         runUntilBoot(3);
         swap("right", "copy1"); // which comes in boot 2
         Running a = start("a");
@@ -227,7 +227,7 @@ class RevertedDirectoryTest {
     }
 
     @Test
-    void aCopyThatIsStartedElsewhereIsRefusedAndTheRightOneServesOn() throws Exception {
+    void copyStartedElsewhereIsRejectedWhileOriginalServes() throws Exception {
         runUntilBoot(3);
         Running a = start("a");
         Running right = start("b");

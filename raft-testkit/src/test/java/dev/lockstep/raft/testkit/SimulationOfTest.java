@@ -72,7 +72,7 @@ class SimulationOfTest {
     }
 
     @Test
-    void aMachineWithAMemoryOutsideOfItsStateIsFound() {
+    void detectsDependenceOnExternalState() {
         long[] shared = new long[1];
         SimulationOf simulation =
                 adding(
@@ -92,7 +92,7 @@ class SimulationOfTest {
 
     @Test
     @Tag("slow")
-    void aMachineWhoseStateIsAnotherThanItsAnswersTellIsFound() {
+    void detectsStateThatDisagreesWithResults() {
         SimulationOf simulation =
                 adding(
                         RaftSimulation.of(
@@ -111,7 +111,7 @@ class SimulationOfTest {
 
     @Test
     @Tag("slow")
-    void aMachineThatAnswersAnotherThanItShouldIsFoundByAModel() {
+    void modelDetectsWrongResults() {
         Model<Long, Payload, Payload> sum =
                 new Model<>() {
                     @Override
@@ -142,10 +142,10 @@ class SimulationOfTest {
                                         }));
         assertThatThrownBy(() -> offByOne.like(sum).in(calm).run(1))
                 .isInstanceOf(SimulationFailure.class)
-                .hasMessageContaining("can't be explained");
+                .hasMessageContaining("cannot be linearized");
     }
 
-    /** Its second life answers otherwise than the first, so one kill of many is needed. */
+    /** The state machine returns different results after a restart, so one kill suffices. */
     @Test
     @Tag("slow")
     void aFailureIsShrunkToTheFaultsThatItNeeds() {
@@ -167,7 +167,7 @@ class SimulationOfTest {
         assertThat(failure).hasMessageContaining("isn't deterministic");
         assertThat(Shrinker.shrunk(simulation, failure, 60))
                 .contains("to 1 actions", "kill, ", "replay these with: run(1)");
-        assertThat(Shrinker.kind(failure)).isEqualTo("SafetyBreach registers: n# answers th");
+        assertThat(Shrinker.kind(failure)).isEqualTo("SafetyBreach registers: n# applied th");
     }
 
     private static final class Forgetful extends Sum {
@@ -185,7 +185,7 @@ class SimulationOfTest {
     }
 
     @Test
-    void withoutCommandsThereIsNothingToDo() {
+    void requiresACommandGenerator() {
         assertThatThrownBy(() -> RaftSimulation.of(Sum::new).run(1))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("commands");

@@ -5,19 +5,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One list that begins empty: an operation appends a number, or reads when the number is null, and
- * is answered the whole list after it. It shows more than a register does: lost, doubled and
- * reordered writes stay visible for ever.
+ * Models an initially empty list. An operation appends a number or reads, and returns the whole
+ * list. Unlike in a register, lost, duplicated and reordered writes remain visible.
  */
 public final class AppendListModel implements Model<List<Long>, AppendListModel.Call, List<Long>> {
     /**
-     * Appends or reads.
+     * Appends to or reads the list.
      *
-     * @param value null to read
+     * @param value the number to append, or {@code null} to read
      */
     public record Call(@Nullable Long value) {}
 
-    /** Stateless, like every model. */
+    /** Creates the model, which is stateless. */
     public AppendListModel() {}
 
     @Override

@@ -8,13 +8,13 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** By index, every command that some replica has applied, and what it was answered with. */
+/** Every command that any replica has applied, and its result, by index. */
 final class AppliedCommands {
     private @Nullable Command[] commands = new Command[1024];
     private @Nullable Payload[] answers = new Payload[1024];
     private long last;
 
-    /** The last index at which there is one; 0 when there is none. */
+    /** Returns the index of the last command, or 0 if there is none. */
     long last() {
         return last;
     }
@@ -38,7 +38,7 @@ final class AppliedCommands {
         return index < answers.length ? answers[(int) index] : null;
     }
 
-    /** The first answer that was given for the command there: this one, if there was none. */
+    /** Records a result unless the index has one, and returns the recorded result. */
     Payload answer(long index, Payload answer) {
         Payload known = answers[(int) index];
         if (known == null) {
@@ -48,7 +48,7 @@ final class AppliedCommands {
         return known;
     }
 
-    /** The first one strictly between two indices. */
+    /** Returns the first command strictly between two indices. */
     private @Nullable Command firstBetween(long after, long before) {
         for (long index = after + 1; index < before; index++) {
             Command command = at(index);
@@ -81,8 +81,8 @@ final class AppliedCommands {
     }
 
     /**
-     * Why a replica that has applied up to some index can't apply that next; null when it can. What
-     * is new to all follows what was applied before in term and time.
+     * Returns the violation if a replica applies {@code next} directly after index {@code before},
+     * or null. A new command must not have a lower term or timestamp than its predecessor.
      */
     @Nullable String breach(NodeId node, long before, Command next) {
         long index = next.position().index();
@@ -98,13 +98,13 @@ final class AppliedCommands {
         if (previous != null
                 && (previous.position().term() > next.position().term()
                         || previous.timestampMillis() > next.timestampMillis())) {
-            return next + " goes back in term or time behind " + previous;
+            return next + " has a lower term or timestamp than its predecessor " + previous;
         }
         return null;
     }
 
-    /** The last one that a disk wasn't given; null when there is none. */
-    @Nullable Command lastThatLacks(ReplicaRecord disk) {
+    /** Returns the last applied command that was not written to the disk, or null. */
+    @Nullable Command lastMissingFrom(ReplicaRecord disk) {
         for (long index = last; index > 0; index--) {
             Command command = at(index);
             if (command != null && !disk.holds(command.position())) {
@@ -114,7 +114,7 @@ final class AppliedCommands {
         return null;
     }
 
-    /** Why a disk can't drop its entries from an index on; null when it can. */
+    /** Returns the violation if the disk truncates its log from the index, or null. */
     @Nullable String dropping(ReplicaRecord disk, long from) {
         for (long index = from; index <= Math.min(disk.last(), last); index++) {
             Command command = at(index);

@@ -3,11 +3,11 @@ package dev.lockstep.raft.testkit.check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One counter that begins at 0: an operation adds a number, 0 to read it, and is answered the sum
- * after it.
+ * Models a counter that starts at 0. An operation adds a number (0 to read) and returns the new
+ * total.
  */
 public final class CounterModel implements Model<Long, Long, Long> {
-    /** Stateless, like every model. */
+    /** Creates the model, which is stateless. */
     public CounterModel() {}
 
     @Override

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Invocations and returns of the completed operations, in their order, as a doubly linked list in
- * arrays. Event {@code 2 i} is the invocation of operation i and {@code 2 i + 1} its return.
- * Unlinked operations are put back in the reverse order, so each still knows its neighbours.
+ * The invocations and returns of completed operations, in order, as an array-backed doubly linked
+ * list. Event {@code 2 * i} invokes operation i and {@code 2 * i + 1} is its return. Operations are
+ * relinked in reverse order of removal, so their neighbour pointers stay valid.
  */
 final class EventList {
     private static final int END = -1;
@@ -45,7 +45,7 @@ final class EventList {
         unknowns = open.stream().mapToInt(Integer::intValue).toArray();
     }
 
-    /** The operations without a return, in the order of their invocation. */
+    /** Returns the operations that never returned, in invocation order. */
     int[] unknowns() {
         return unknowns;
     }
@@ -67,10 +67,7 @@ final class EventList {
         return event / 2;
     }
 
-    /**
-     * The place of the first return that is still in the list; {@link Operation#NEVER} when there
-     * is none.
-     */
+    /** Returns the position of the first remaining return, or {@link Operation#NEVER}. */
     long firstReturn() {
         int event = first;
         while (isInvocation(event)) {

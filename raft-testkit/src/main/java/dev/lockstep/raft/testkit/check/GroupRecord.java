@@ -20,39 +20,33 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is known of one group from all its replicas: what they have applied, and, in parts of their
- * own, what their disks hold, who led, and what witnesses were told. Each question answers with a
- * breach, or null if there is none.
+ * Combines the observations of all replicas of one group: applied commands, disks, elections and
+ * witnesses. Each check returns a violation, or null if there is none.
  */
 final class GroupRecord {
     private final GroupId group;
     private final Consumer<String> sometimes;
     private final AppliedCommands commands = new AppliedCommands();
-    private final Disks disks;
-    private final Elections elections;
-    private final WitnessRule witnesses;
+    private final DiskRecords disks;
+    private final ElectionChecker elections;
+    private final WitnessChecker witnesses;
 
-    /** The last index that the present life of each host has applied a command at. */
+    /** The index of the last command applied by each host's current process. */
     private final Map<NodeId, Long> applied = new TreeMap<>();
 
     GroupRecord(GroupId group, Consumer<String> sometimes) {
         this.group = group;
         this.sometimes = sometimes;
-        this.disks = new Disks(commands, sometimes);
-        this.elections = new Elections(disks, commands, sometimes);
-        this.witnesses = new WitnessRule(disks, commands, sometimes);
+        this.disks = new DiskRecords(commands, sometimes);
+        this.elections = new ElectionChecker(disks, commands, sometimes);
+        this.witnesses = new WitnessChecker(disks, commands, sometimes);
     }
 
-    /**
-     * Begins another life, which may have forgotten what wasn't durable, and applies from the start
-     * again.
-     */
+    /** Records a restart, after which the node may have lost unsynced data and replays its log. */
     void restarted(NodeId node) {
         applied.remove(node);
         elections.restarted(node);
     }
-
-    // ---- roles ----
 
     @Nullable String termSeen(NodeId node, long term) {
         return inGroup(elections.termSeen(node, term));
@@ -66,7 +60,7 @@ final class GroupRecord {
         return inGroup(elections.names(node, leader, term));
     }
 
-    /** Who may act as the leader of a term has applied all that was before it. */
+    /** A node notified of its leadership must have applied all commands of earlier terms. */
     @Nullable String takesLeadership(NodeId node, long term) {
         long before = commands.last();
         Command command = commands.at(before);
@@ -78,15 +72,15 @@ final class GroupRecord {
                 ? null
                 : inGroup(
                         node
-                                + " takes the leadership of term "
+                                + " took leadership in term "
                                 + term
-                                + " with "
+                                + " at applied index "
                                 + appliedBy(node)
-                                + " applied, before "
+                                + ", before applying "
                                 + command);
     }
 
-    /** Whether this leader has written what nobody is known to have applied. */
+    /** Returns whether the node's log extends past the last command applied anywhere. */
     boolean hasUncommitted(NodeId node) {
         ReplicaRecord disk = disks.on(node);
         return disk != null && disk.last() > commands.last();
@@ -96,7 +90,7 @@ final class GroupRecord {
         disks.memberships().inForce(now.index(), now.membership(), now.committed());
     }
 
-    /** Commits of that term need witnesses, says its leader. */
+    /** Records that the term's leader reported depending on witnesses for commits. */
     void runsOnWitness(long term) {
         witnesses.runsOnWitness(term);
     }
@@ -104,8 +98,6 @@ final class GroupRecord {
     boolean isCovered(Collection<NodeId> byWitnesses, Collection<NodeId> full) {
         return witnesses.isCovered(byWitnesses, full);
     }
-
-    // ---- disks ----
 
     @Nullable ReplicaId replicaOn(NodeId node) {
         return disks.replicaOn(node);
@@ -123,13 +115,13 @@ final class GroupRecord {
         ReplicaRecord disk = disks.on(node);
         for (Entry entry : write.entries()) {
             if (breach == null && disk != null && disk.isWitness()) {
-                breach = witnesses.told(disk, entry);
+                breach = witnesses.received(disk, entry);
             }
         }
         return of(node, breach);
     }
 
-    /** There was no room for what was told to {@link #wrote} last; that is what was taken. */
+    /** Records how much of the last write was accepted before the disk filled. */
     void refused(NodeId node, WrittenLog taken) {
         ReplicaRecord disk = disks.on(node);
         if (disk != null) {
@@ -137,12 +129,12 @@ final class GroupRecord {
         }
     }
 
-    /** The next {@link #synced} is for all that the disk was given, also by a sync that failed. */
+    /** Makes the next {@link #synced} cover all writes, including those of a failed sync. */
     void syncingAll(NodeId node) {
         disks.syncingAll(node);
     }
 
-    /** What the disk is given from now on isn't durable with the next {@link #synced}. */
+    /** Excludes later writes from the next {@link #synced}. */
     void syncing(NodeId node) {
         disks.syncing(node);
     }
@@ -155,7 +147,7 @@ final class GroupRecord {
         return of(node, disks.read(read));
     }
 
-    /** Who lives there makes or fetches a snapshot. */
+    /** Records that the node is taking or downloading a snapshot. */
     void snapshot(NodeId node, LogPosition position) {
         ReplicaRecord disk = disks.on(node);
         if (disk != null) {
@@ -163,7 +155,6 @@ final class GroupRecord {
         }
     }
 
-    /** That replica was removed from its disk. */
     void removed(ReplicaId replica) {
         disks.removed(replica);
     }
@@ -173,19 +164,17 @@ final class GroupRecord {
         elections.wiped(node);
     }
 
-    // ---- state machines ----
-
-    /** The last index that the present life of that host has applied a command at. */
+    /** Returns the index of the last command applied by the host's current process. */
     long appliedBy(NodeId node) {
         return applied.getOrDefault(node, 0L);
     }
 
-    /** The present life of that host goes on behind a command that its own state holds. */
-    void wentOn(NodeId node, long index) {
+    /** Records that a durable state machine resumes after the given index. */
+    void resumed(NodeId node, long index) {
         applied.put(node, index);
     }
 
-    /** A snapshot, which holds everything up to a command, took the place of what was applied. */
+    /** Records a restore from a snapshot whose last command has the given index. */
     @Nullable String restored(NodeId node, long index) {
         long before = appliedBy(node);
         applied.put(node, index);
@@ -213,7 +202,7 @@ final class GroupRecord {
         return inGroup(breach);
     }
 
-    /** What is applied first anywhere is on the disks of a quorum. */
+    /** A command must be durable on a quorum before any replica applies it. */
     private @Nullable String durability(NodeId node, Command command) {
         ReplicaRecord log = disks.on(node);
         if (log == null) {
@@ -234,7 +223,10 @@ final class GroupRecord {
         return null;
     }
 
-    /** A command that is new to all must come after all that others have applied. */
+    /**
+     * A command applied for the first time must come after everything that other replicas have
+     * applied.
+     */
     private @Nullable String skippedByOthers(NodeId node, Command command) {
         for (Map.Entry<NodeId, Long> other : applied.entrySet()) {
             if (other.getValue() > command.position().index()) {
@@ -258,11 +250,11 @@ final class GroupRecord {
                 : group
                         + ": "
                         + node
-                        + " answers the command at "
+                        + " applied the command at "
                         + position
-                        + " with "
+                        + " and returned "
                         + answer
-                        + ", another replica did with "
+                        + ", but another replica returned "
                         + known
                         + ": the state machine isn't deterministic";
     }

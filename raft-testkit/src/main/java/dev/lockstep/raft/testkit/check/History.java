@@ -7,12 +7,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the clients of a run did, in the order in which it happened. That order counts for the
- * checkers, not the times: the simulation is one thread, so its order is one in which things really
- * happened.
+ * Records client operations in the order in which they were invoked and completed. Checkers use
+ * that order, not the timestamps. This class is not thread-safe; a simulation calls it from its
+ * single thread.
  *
- * @param <I> what clients ask for
- * @param <O> what they are answered
+ * @param <I> the operation type
+ * @param <O> the result type
  */
 public final class History<I, O> {
     private final List<Pending<I, O>> invocations = new ArrayList<>();
@@ -20,19 +20,17 @@ public final class History<I, O> {
     private long allEnded;
     private long order;
 
-    /** One in which nothing has happened yet. */
+    /** Creates an empty history. */
     public History() {}
 
-    /** A client begins something; whatever it gets is told to the result. */
+    /** Records an invocation and returns the handle on which to record its outcome. */
     public Pending<I, O> invoke(int client, I input, long nowNanos) {
         Pending<I, O> pending = new Pending<>(this, client, input, order++, nowNanos);
         invocations.add(pending);
         return pending;
     }
 
-    /**
-     * All operations in the order of their invocation; one that has not ended counts as unknown.
-     */
+    /** Returns all operations in invocation order. An incomplete one has an unknown outcome. */
     public List<Operation<I, O>> operations() {
         List<Operation<I, O>> operations = new ArrayList<>(invocations.size());
         for (Pending<I, O> pending : invocations) {
@@ -45,13 +43,16 @@ public final class History<I, O> {
         return operations;
     }
 
-    /** How many operations ended so; one that has not ended counts as unknown. */
+    /** Counts the operations with the given outcome. An incomplete one counts as unknown. */
     public long count(Operation.Outcome outcome) {
         long ended = counts.getOrDefault(outcome, 0L);
         return outcome == Operation.Outcome.UNKNOWN ? ended + invocations.size() - allEnded : ended;
     }
 
-    /** An operation that has begun. It ends once. */
+    /**
+     * Represents an operation in flight. Recording a second outcome throws {@link
+     * IllegalStateException}.
+     */
     public static final class Pending<I, O> {
         private final History<I, O> history;
         private final int client;
@@ -68,22 +69,25 @@ public final class History<I, O> {
             this.invokedNanos = invokedNanos;
         }
 
+        /** Records that the operation succeeded with the given result. */
         public void ok(O output, long nowNanos) {
             finish(end(Operation.Outcome.OK, output, nowNanos));
         }
 
-        /** It surely had no effect and never will. */
+        /** Records that the operation had no effect and never will. */
         public void failed(long nowNanos) {
             finish(end(Operation.Outcome.FAILED, null, nowNanos));
         }
 
+        /** Records that the operation may have taken effect or may still do so. */
         public void unknown(long nowNanos) {
             finish(end(Operation.Outcome.UNKNOWN, null, nowNanos));
         }
 
         private void finish(Operation<I, O> operation) {
             if (ended != null) {
-                throw new IllegalStateException("ended twice: " + ended + " and " + operation);
+                throw new IllegalStateException(
+                        "operation completed twice: " + ended + " and " + operation);
             }
             ended = operation;
             history.counts.merge(operation.outcome(), 1L, Long::sum);

@@ -7,24 +7,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every entry that any replica has written, to check the log matching property (§3.5): two logs
- * with an entry of the same index and term hold the same one, and are equal before it.
+ * Records every entry written by any replica to check log matching (§3.5): if two logs have an
+ * entry with the same index and term, they are identical up to and including it.
  */
 final class KnownEntries {
-    /** By index: one for each term in which some leader made an entry there. */
+    /** For each index, one entry per term in which a leader created one. */
     private final List<List<Known>> byIndex = new ArrayList<>();
 
     /** An entry and the term of the one before it. */
     private record Known(Entry entry, long previousTerm) {}
 
     /**
-     * @param previousTerm 0 when it isn't known, or the entry is the first
-     * @param byWitness who keeps the position of what others have written, and nothing of its own
+     * Checks and records a written entry.
+     *
+     * @param previousTerm the preceding entry's term, or 0 if it is unknown or there is none
+     * @param byWitness whether the writer is a witness, which stores only the positions of entries
+     *     that others have written
      */
     @Nullable String wrote(Entry entry, long previousTerm, boolean byWitness) {
         if (byWitness != (entry.kind() == EntryKind.POSITION)
                 && entry.kind() != EntryKind.CONFIGURATION) {
-            return "is " + (byWitness ? "a witness" : "no witness") + " and wrote " + entry;
+            return "is " + (byWitness ? "a witness" : "not a witness") + " and wrote " + entry;
         }
         List<Known> known = at(entry.index());
         for (int i = 0; i < known.size(); i++) {
@@ -41,9 +44,9 @@ final class KnownEntries {
                         ? null
                         : "wrote "
                                 + entry
-                                + " behind an entry of term "
+                                + " after an entry of term "
                                 + previousTerm
-                                + ", another replica did behind one of term "
+                                + ", but another replica wrote it after one of term "
                                 + one.previousTerm;
             }
         }
@@ -62,7 +65,7 @@ final class KnownEntries {
                         : "reads " + entry + " where " + known.entry + " was written";
             }
         }
-        return "reads " + entry + ", which nobody has written";
+        return "reads " + entry + ", which no replica has written";
     }
 
     private static boolean same(Entry known, Entry other) {

@@ -6,47 +6,51 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Tells whether a history could have come from one copy of the service that takes one operation at
- * a time, each at some moment between its invocation and its return (Herlihy and Wing). The search
- * is that of Wing and Gong with Lowe's memory of the configurations that it has already seen;
- * independent objects are searched apart, which linearizability allows since it is a local
- * property.
+ * Checks whether a history is linearizable (Herlihy and Wing): whether each operation can be taken
+ * to occur atomically between its invocation and its return. It uses the Wing and Gong search with
+ * Lowe's memoization. Linearizability is a local property, so independent objects are checked
+ * separately.
  *
- * @param <S> states of the model
- * @param <I> what clients ask for
- * @param <O> what they are answered
+ * <p>A checker is thread-safe if its model is.
+ *
+ * @param <S> the model's state type
+ * @param <I> the operation type
+ * @param <O> the result type
  */
 public final class LinearizabilityChecker<S, I, O> {
     private static final long DEFAULT_STEPS = 50_000_000;
 
     /**
-     * How many operations of unknown outcome may be taken in a row, in one search after the other.
-     * They can be taken at any time, so a search that is free to take them wastes itself on their
-     * subsets; nearly every history that can be explained can be with few. Only the last search,
-     * without a limit, can convict.
+     * The limits on consecutive unknown-outcome operations for successive searches. Such operations
+     * fit anywhere, so an unlimited search wastes time on their subsets, while most linearizable
+     * histories need few. Only the unlimited search can prove a violation.
      */
     private static final int[] UNKNOWNS_IN_A_ROW = {1, 3, Integer.MAX_VALUE};
 
     private final Model<S, I, O> model;
     private final long maxSteps;
 
+    /** Creates a checker with a budget of 50 million model steps per object. */
     public LinearizabilityChecker(Model<S, I, O> model) {
         this(model, DEFAULT_STEPS);
     }
 
     /**
-     * @param maxSteps the search is given up after so many steps of the model, for each object
+     * Creates a checker with a search budget.
+     *
+     * @param maxSteps the number of model steps per object after which the verdict is {@link
+     *     Verdict.Kind#UNDECIDED}
      */
     public LinearizabilityChecker(Model<S, I, O> model, long maxSteps) {
         this.model = model;
         this.maxSteps = maxSteps;
     }
 
-    /** Checks a whole history; the first object that fails decides. */
+    /** Checks a history, stopping at the first object that is not shown to be linearizable. */
     public Verdict check(List<Operation<I, O>> history) {
         Map<Object, List<Operation<I, O>>> byObject = new LinkedHashMap<>();
         for (Operation<I, O> operation : history) {
-            if (says(operation)) {
+            if (isRelevant(operation)) {
                 byObject.computeIfAbsent(
                                 model.partition(operation.input()), key -> new ArrayList<>())
                         .add(operation);
@@ -66,7 +70,7 @@ public final class LinearizabilityChecker<S, I, O> {
         return new Verdict(Verdict.Kind.LINEARIZABLE, steps, "");
     }
 
-    private boolean says(Operation<I, O> operation) {
+    private boolean isRelevant(Operation<I, O> operation) {
         return switch (operation.outcome()) {
             case OK -> true;
             case FAILED -> false;

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One search for an order of the operations on one object. Which operations are already taken is a
- * bit set; a {@linkplain Configurations configuration} is that set and the state that it led to,
- * and none is searched twice.
+ * Searches for a valid order of the operations on one object. A {@linkplain VisitedStates
+ * configuration} is the bit set of linearized operations plus the resulting state; none is visited
+ * twice.
  *
- * <p>Invocations and returns that still count stand in a linked list, in their order. An operation
- * may be taken next if it was invoked before the first return in the list. One of unknown outcome
- * has no return; it stands in a list of its own, and is tried after the others.
+ * <p>The remaining invocations and returns form a linked list. An operation can be next if it was
+ * invoked before the first return in the list. Operations with an unknown outcome have no return;
+ * they are kept separately and tried last.
  */
 final class LinearizationSearch<S, I, O> {
     private static final int SHOWN = 12;
@@ -26,9 +26,9 @@ final class LinearizationSearch<S, I, O> {
     private final EventList events;
     private final int[] unknowns;
     private final int[] sameUnknownBefore;
-    private final TakenSet completed;
-    private final TakenSet unknownsUsed;
-    private final Configurations seen = new Configurations();
+    private final OperationSet completed;
+    private final OperationSet unknownsUsed;
+    private final VisitedStates seen = new VisitedStates();
     private final ArrayDeque<Choice<S>> path = new ArrayDeque<>();
     private S state;
     private int unknownsInARow;
@@ -50,8 +50,8 @@ final class LinearizationSearch<S, I, O> {
         this.events = new EventList(this.operations);
         this.unknowns = events.unknowns();
         this.sameUnknownBefore = sameBefore(unknowns);
-        this.completed = new TakenSet(operations.size());
-        this.unknownsUsed = new TakenSet(unknowns.length);
+        this.completed = new OperationSet(operations.size());
+        this.unknownsUsed = new OperationSet(unknowns.length);
         this.state = model.initial();
         this.missing = operations.size() - unknowns.length;
     }
@@ -63,7 +63,7 @@ final class LinearizationSearch<S, I, O> {
                 return new Verdict(
                         Verdict.Kind.UNDECIDED,
                         steps,
-                        "given up after " + steps + " steps; " + furthest);
+                        "search abandoned after " + steps + " steps; " + furthest);
             }
             int next = takeOneFrom(candidate);
             if (next >= 0) {
@@ -82,10 +82,10 @@ final class LinearizationSearch<S, I, O> {
     }
 
     /**
-     * Takes the first operation that can be next, of those with at least this number: first the
-     * completed ones that were invoked before the first return, then the unknown ones.
+     * Linearizes the first feasible candidate numbered {@code from} or higher. Completed operations
+     * are numbered before unknown ones.
      *
-     * @return the number that it had; -1 when there is none
+     * @return the candidate's number, or -1 if there is none
      */
     private int takeOneFrom(int from) {
         int number = 0;
@@ -113,7 +113,7 @@ final class LinearizationSearch<S, I, O> {
         return -1;
     }
 
-    /** Of unknown operations that ask for the same, the earlier one is as good as the later. */
+    /** Unknown operations with equal inputs are interchangeable, so they are used in order. */
     private boolean mayUse(int unknown) {
         int same = sameUnknownBefore[unknown];
         return !unknownsUsed.has(unknown) && (same < 0 || unknownsUsed.has(same));
@@ -124,10 +124,10 @@ final class LinearizationSearch<S, I, O> {
         steps++;
         S after = model.step(state, operation.input(), operation.output());
         if (after == null || unknown && after.equals(state)) {
-            // An unknown operation that changes nothing may as well have never happened.
+            // An unknown operation that changes nothing is equivalent to one that never ran.
             return false;
         }
-        TakenSet takenFrom = unknown ? unknownsUsed : completed;
+        OperationSet takenFrom = unknown ? unknownsUsed : completed;
         int inARow = unknown ? unknownsInARow + 1 : 0;
         takenFrom.add(index);
         int countedInARow = maxUnknownsInARow == Integer.MAX_VALUE ? 0 : inARow;
@@ -178,7 +178,7 @@ final class LinearizationSearch<S, I, O> {
                 missing
                         + " of "
                         + operations.size()
-                        + " operations can't be explained; longest explanation:\n  "
+                        + " operations cannot be linearized; longest valid order:\n  "
                         + (path.size() > SHOWN ? "...\n  " : "")
                         + String.join("\n  ", done)
                         + "\n then the state is "
@@ -197,7 +197,7 @@ final class LinearizationSearch<S, I, O> {
         return before;
     }
 
-    /** A step of the search: the operation's index, or that among the unknown ones. */
+    /** A search step. For an unknown operation, {@code index} refers to the list of unknowns. */
     private record Choice<S>(
             int index, int candidate, boolean unknown, S before, int unknownsInARowBefore) {}
 }

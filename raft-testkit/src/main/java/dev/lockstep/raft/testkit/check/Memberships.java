@@ -12,19 +12,17 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Every membership that the group had or was asked to have, to say which of them a majority was to
- * be one of. Empty when nobody watches the disks.
+ * Records every membership of a group, committed or not, to determine which one a quorum had to
+ * satisfy. It stays empty if storage is not watched.
  */
 final class Memberships {
-    /** By the index of its entry; 0 for that of the founding. */
+    /** Keyed by entry index; the bootstrap membership has index 0. */
     private final TreeMap<Long, Set<Known>> byIndex = new TreeMap<>();
 
-    /** Those of which some replica knew that they are committed. */
+    /** The memberships that some replica knew to be committed. */
     private final Map<Long, Membership> committed = new TreeMap<>();
 
-    /**
-     * @param term 0 while no disk was given its entry
-     */
+    /** A membership and its entry's term, which is 0 until the entry is written. */
     private record Known(long term, Membership membership) {}
 
     void founded(Membership initial) {
@@ -32,12 +30,12 @@ final class Memberships {
         committed.put(0L, initial);
     }
 
-    /** A disk is given the entry. */
+    /** Records that a configuration entry was written to a disk. */
     void wrote(LogPosition at, Membership membership) {
         add(at.index(), new Known(at.term(), membership));
     }
 
-    /** It is in force somewhere, which may be before any disk is given its entry. */
+    /** Records that a replica uses the membership, possibly before any disk has its entry. */
     void inForce(long index, Membership membership, boolean isCommitted) {
         if (isCommitted) {
             committed.put(index, membership);
@@ -54,9 +52,9 @@ final class Memberships {
     }
 
     /**
-     * Those by which whoever led may have counted what it committed at an index: the last one up to
-     * there in that log, or any behind it. The log of a replica whose disk is slow may not have got
-     * there yet.
+     * Returns the memberships that a leader may have used to commit an index: the last one up to
+     * that index in the given log, and all later ones. The log of a replica with a slow disk may
+     * not reach the index yet.
      */
     List<Membership> countedAt(long index, ReplicaRecord log) {
         long written = Math.min(index, log.last());
@@ -68,7 +66,8 @@ final class Memberships {
     }
 
     /**
-     * The last one up to an index in that log. More than one where a snapshot hides which that is.
+     * Returns the log's last membership up to an index, or several candidates if a snapshot hides
+     * it.
      */
     List<Membership> last(long index, ReplicaRecord log) {
         List<Membership> candidates = new ArrayList<>();
@@ -93,7 +92,10 @@ final class Memberships {
         return candidates;
     }
 
-    /** Whether those that the predicate names are a quorum: in both halves of a joint one. */
+    /**
+     * Returns whether the matching replicas form a quorum, in both halves if the membership is
+     * joint.
+     */
     static boolean isQuorum(Membership membership, Predicate<ReplicaId> has) {
         return isMajority(membership.voters(), has)
                 && (!membership.isJoint() || isMajority(membership.outgoing(), has));

@@ -3,33 +3,37 @@ package dev.lockstep.raft.testkit.check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a correct service without concurrency would do.
+ * Specifies the sequential behaviour of a correct service.
  *
- * @param <S> its states: immutable values with {@code equals} and {@code hashCode}
- * @param <I> what clients ask for
- * @param <O> what they are answered
+ * @param <S> the state type: immutable, with {@code equals} and {@code hashCode}
+ * @param <I> the operation type
+ * @param <O> the result type
  */
 public interface Model<S, I, O> {
-    /** The state before the first operation. */
+    /** Returns the state before the first operation. */
     S initial();
 
     /**
-     * Takes one operation.
+     * Applies one operation.
      *
-     * @param output what the client was answered; null when that isn't known, and anything is
-     *     possible
-     * @return the state after it; null when no correct service in this state would have answered so
+     * @param output the result that the client received, or {@code null} if it is unknown and any
+     *     result is acceptable
+     * @return the next state, or {@code null} if a correct service in this state could not return
+     *     that result
      */
     @Nullable S step(S state, I input, @Nullable O output);
 
-    /** Which of many independent objects the operation is about: each is checked by itself. */
+    /**
+     * Returns the key of the independent object that the operation accesses. Each object is checked
+     * separately.
+     */
     default Object partition(I input) {
         return "all";
     }
 
     /**
-     * Whether it never changes a state: then, if its outcome is unknown, it says nothing and is
-     * left out.
+     * Returns whether the operation never changes state. Such an operation is ignored if its
+     * outcome is unknown.
      */
     default boolean readOnly(I input) {
         return false;

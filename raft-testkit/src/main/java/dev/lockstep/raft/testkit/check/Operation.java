@@ -3,16 +3,16 @@ package dev.lockstep.raft.testkit.check;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that a client did.
+ * Describes one client operation in a history.
  *
- * @param client who did it; a client does one thing at a time
- * @param input what it asked for
- * @param output what it was answered; null unless the outcome is {@link Outcome#OK}
- * @param outcome how it ended
- * @param invoked its place in the order of all invocations and returns
- * @param returned the place of its end; {@link #NEVER} when the outcome is unknown
- * @param invokedNanos when, for people
- * @param returnedNanos when it ended, for people, whatever the outcome
+ * @param client the client, which runs one operation at a time
+ * @param input the request
+ * @param output the result; {@code null} unless the outcome is {@link Outcome#OK}
+ * @param outcome how the operation ended
+ * @param invoked the invocation's position among all invocations and returns
+ * @param returned the return's position, or {@link #NEVER} if the outcome is unknown
+ * @param invokedNanos the invocation time, for display only
+ * @param returnedNanos the completion time for any outcome, for display only
  */
 public record Operation<I, O>(
         int client,
@@ -23,16 +23,19 @@ public record Operation<I, O>(
         long returned,
         long invokedNanos,
         long returnedNanos) {
-    /** Later than everything: an operation of unknown outcome may still take effect at any time. */
+    /**
+     * The return position of an operation with an unknown outcome, which may take effect at any
+     * later time.
+     */
     public static final long NEVER = Long.MAX_VALUE;
 
-    /** How an operation ended. */
+    /** Classifies how an operation ended. */
     public enum Outcome {
-        /** It took effect, once, between its invocation and its return. */
+        /** The operation took effect exactly once, between its invocation and its return. */
         OK,
-        /** It surely had no effect and never will. */
+        /** The operation had no effect and never will. */
         FAILED,
-        /** It may have taken effect since its invocation, may still do so, or never. */
+        /** The operation may take effect at any time after its invocation, or never. */
         UNKNOWN
     }
 

@@ -2,9 +2,9 @@ package dev.lockstep.raft.testkit.check;
 
 import org.jspecify.annotations.Nullable;
 
-/** Named registers that hold a number each; 0 at first. */
+/** Models named registers that each hold a number, initially 0. */
 public final class RegisterModel implements Model<Long, RegisterModel.Call, RegisterModel.Answer> {
-    /** What one does with a register. */
+    /** Represents an operation on one register. */
     public sealed interface Call {
         String key();
     }
@@ -19,14 +19,14 @@ public final class RegisterModel implements Model<Long, RegisterModel.Call, Regi
     public record CompareAndSet(String key, long expected, long value) implements Call {}
 
     /**
-     * What comes back.
+     * Holds an operation's result.
      *
-     * @param value what was read; the number before a compare-and-set; of no meaning after a set
-     * @param applied whether a compare-and-set replaced it; true otherwise
+     * @param value the value read, or the value before a compare-and-set; ignored for a set
+     * @param applied whether a compare-and-set succeeded; true for other operations
      */
     public record Answer(long value, boolean applied) {}
 
-    /** Stateless, like every model. */
+    /** Creates the model, which is stateless. */
     public RegisterModel() {}
 
     @Override

@@ -15,11 +15,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one replica has written, and how much of it was synced: what it must find again after every
- * crash. Each question answers with a breach, or null if there is none.
+ * Tracks what one replica has written and synced, and so what it must recover after a crash. Each
+ * check returns a violation, or null if there is none.
  */
 final class ReplicaRecord {
-    /** By index, the term of each entry that was written; 0 where there is none. */
+    /** The term of each written entry by index, or 0 if there is none. */
     private long[] terms = new long[1024];
 
     private final ReplicaId id;
@@ -28,22 +28,25 @@ final class ReplicaRecord {
     private HardState hardState = HardState.INITIAL;
     private HardState durableHardState = HardState.INITIAL;
 
-    /** What was synced and not truncated since, synced or not: it must be there after a crash. */
+    /**
+     * The last index that must survive a crash: synced, and not truncated since even by an unsynced
+     * write.
+     */
     private long kept;
 
-    /** Up to here the log is synced, as it is now. */
+    /** The last synced index of the current log. */
     private long durable;
 
-    /** What the sync that runs is for; null when it is for all. */
+    /** The hard state covered by the sync in progress, or null if it covers all writes. */
     private @Nullable HardState syncingHardState;
 
-    /** Up to here that one syncs the log, as it is now. */
+    /** The last index of the current log covered by the sync in progress. */
     private long syncing;
 
-    /** What it has made or fetched snapshots of, or begun to. */
+    /** The snapshots that the replica has started to take or download. */
     private final Set<LogPosition> snapshots = new HashSet<>();
 
-    /** What both were before the last write. */
+    /** This and the following fields hold the values from before the last write. */
     private long keptBefore;
 
     private long keptTermBefore;
@@ -60,7 +63,7 @@ final class ReplicaRecord {
         return id;
     }
 
-    /** The index just before the first entry that it keeps. */
+    /** Returns the index before the first retained entry. */
     long base() {
         return base;
     }
@@ -73,12 +76,12 @@ final class ReplicaRecord {
         return id.isWitness();
     }
 
-    /** Whether there is anything that it must find again. */
+    /** Returns whether the replica has anything that it must recover. */
     boolean hasSynced() {
         return durable > 0 || durableHardState.term() > 0;
     }
 
-    /** The last entry that was written, synced or not. */
+    /** Returns the position of the last written entry, synced or not. */
     LogPosition lastWritten() {
         return last == 0 ? LogPosition.ZERO : new LogPosition(terms[(int) last], last);
     }
@@ -95,18 +98,18 @@ final class ReplicaRecord {
         return durableHardState;
     }
 
-    /** The term of the entry that was written there; 0 when none is. */
+    /** Returns the term of the entry at the index, or 0 if there is none. */
     long termAt(long index) {
         return index > 0 && index <= last && index < terms.length ? terms[(int) index] : 0;
     }
 
-    /** Whether the entry is on the disk, or was, in a prefix that was replaced since. */
+    /** Returns whether the entry is synced or lies in the compacted prefix. */
     boolean holdsDurably(LogPosition position) {
         long index = position.index();
         return index <= base || index <= durable && termAt(index) == position.term();
     }
 
-    /** Whether the entry was written, synced or not. */
+    /** Returns whether the entry was written, synced or not. */
     boolean holds(LogPosition position) {
         return position.index() <= base || termAt(position.index()) == position.term();
     }
@@ -115,7 +118,7 @@ final class ReplicaRecord {
         snapshots.add(position);
     }
 
-    /** Takes what a new life has found on the disk. */
+    /** Checks and adopts the state recovered after a restart. */
     @Nullable String recovered(RecoveredReplica found) {
         String breach = null;
         HardState now = found.hardState();
@@ -123,11 +126,14 @@ final class ReplicaRecord {
                 || now.term() == durableHardState.term()
                         && durableHardState.vote() != null
                         && !durableHardState.vote().equals(now.vote())) {
-            breach = "had synced " + durableHardState + " and finds " + now;
+            breach = "had synced " + durableHardState + " but recovered " + now;
         }
         SnapshotMeta snapshot = found.snapshot();
         if (snapshot != null && !snapshots.contains(snapshot.position())) {
-            breach = "finds a snapshot of " + snapshot.position() + ", and never had one";
+            breach =
+                    "recovered a snapshot at "
+                            + snapshot.position()
+                            + " that it never took or downloaded";
         }
         long[] foundTerms = expanded(found.base(), found.terms(), found.lastIndex());
         long checked = isReplaced(snapshot) ? 0 : kept;
@@ -137,8 +143,8 @@ final class ReplicaRecord {
                 breach =
                         "had synced "
                                 + new LogPosition(terms[(int) index], index)
-                                + " and finds "
-                                + (term == 0 ? "nothing" : "one of term " + term)
+                                + " but recovered "
+                                + (term == 0 ? "nothing" : "an entry of term " + term)
                                 + " there, in a log that ends at "
                                 + found.lastIndex();
             }
@@ -154,7 +160,7 @@ final class ReplicaRecord {
         return breach;
     }
 
-    /** Whether a snapshot was durable that the log doesn't lead up to: then all of it goes. */
+    /** A durable snapshot whose position is not in the log replaces the whole log. */
     private boolean isReplaced(@Nullable SnapshotMeta snapshot) {
         return snapshot != null && !holds(snapshot.position());
     }
@@ -169,11 +175,11 @@ final class ReplicaRecord {
         return expanded;
     }
 
-    /** Of the last write only a part was taken. */
+    /** Records that only part of the last write was accepted. */
     void refused(WrittenLog taken) {
         long[] before = terms;
         terms = expanded(taken.base(), taken.terms(), taken.lastIndex());
-        // A crash may bring back what was cut from the log, if that isn't durable yet.
+        // A crash may restore compacted entries if the compaction is not durable yet.
         int cut = (int) Math.min(taken.base().index(), before.length);
         System.arraycopy(before, 0, terms, 0, cut);
         base = taken.base().index();
@@ -184,7 +190,7 @@ final class ReplicaRecord {
         syncing = stillThere(syncingBefore, syncingTermBefore, syncing);
     }
 
-    /** The truncation of the last write may not have been taken. */
+    /** Restores an index if the last write's truncation was not accepted. */
     private long stillThere(long before, long termBefore, long now) {
         return before <= last && (before <= base || termAt(before) == termBefore)
                 ? before
@@ -225,7 +231,7 @@ final class ReplicaRecord {
         }
         for (Entry entry : write.entries()) {
             if (entry.index() != last + 1) {
-                return "wrote " + entry + " behind " + last;
+                return "wrote " + entry + " directly after index " + last;
             }
             if (last + 1 >= terms.length) {
                 terms = Arrays.copyOf(terms, 2 * terms.length);
@@ -238,7 +244,7 @@ final class ReplicaRecord {
     private @Nullable String movesBase(LogPosition next) {
         if (next.index() > last) {
             if (last > base) {
-                return "cut its log, which ends at " + last + ", up to " + next;
+                return "compacted its log, which ends at " + last + ", up to " + next;
             }
             while (next.index() >= terms.length) {
                 terms = Arrays.copyOf(terms, 2 * terms.length);
@@ -246,7 +252,10 @@ final class ReplicaRecord {
             terms[(int) next.index()] = next.term();
             last = next.index();
         } else if (termAt(next.index()) != next.term()) {
-            return "cut its log up to " + next + ", where it has term " + termAt(next.index());
+            return "compacted its log up to "
+                    + next
+                    + ", where it has term "
+                    + termAt(next.index());
         }
         base = next.index();
         return null;

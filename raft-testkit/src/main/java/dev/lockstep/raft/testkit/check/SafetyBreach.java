@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.check;
 
-/** The replicas broke a promise of Raft. */
+/** Thrown when replicas violate a Raft safety property. */
 public final class SafetyBreach extends AssertionError {
     private static final long serialVersionUID = 1;
 

@@ -19,51 +19,55 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches all replicas of a cluster for what Raft promises (figure 3.2): one leader per term, and
- * the same command at the same index everywhere; what is applied is on the disks of a majority. It
- * sees what the application sees, through a listener and around the state machine, and, when it is
- * put around the storage too, what becomes durable. The first breach throws where it happens.
+ * Checks Raft's safety properties (thesis figure 3.2) across all replicas of a cluster: at most one
+ * leader per term, the same command at each index, and durability on a quorum before a command is
+ * applied.
+ *
+ * <p>The checker observes each host through a listener and a state machine wrapper. Durability is
+ * checked only if the storage is wrapped too. A violation throws {@link SafetyBreach} from the call
+ * that caused it.
+ *
+ * <p>This class is not thread-safe; it is meant for simulated hosts.
  */
 public final class SafetyChecker {
     private final Map<GroupId, GroupRecord> groups = new TreeMap<>();
-    private final Rounds rounds = new Rounds();
+    private final HeartbeatRoundChecker rounds = new HeartbeatRoundChecker();
     private final List<String> breaches = new ArrayList<>();
     private final Consumer<AssertionError> onBreach;
     private final Consumer<String> sometimes;
     private long elections;
 
-    /** A breach is thrown where it happens, and nowhere else. */
+    /** Creates a checker that only throws on a violation. */
     public SafetyChecker() {
         this(breach -> {});
     }
 
     /**
-     * A breach is thrown where it happens, and told to somebody, since what it is thrown through
-     * may swallow it.
+     * Creates a checker that also passes each violation to a callback, since the code under test
+     * may catch the error.
      */
     public SafetyChecker(Consumer<AssertionError> onBreach) {
         this(onBreach, condition -> {});
     }
 
     /**
-     * As the other, and tells what happened that should happen sometimes.
+     * Creates a checker that also reports coverage.
      *
-     * @param sometimes gets the name of each condition whenever it is hit
+     * @param onBreach receives each violation before it is thrown
+     * @param sometimes receives the name of each coverage condition whenever it is reached
      */
     public SafetyChecker(Consumer<AssertionError> onBreach, Consumer<String> sometimes) {
         this.onBreach = onBreach;
         this.sometimes = sometimes;
     }
 
-    /** The listener to give to the next life of that host. */
+    /** Returns the listener for a host's next start. Call it once per start. */
     public RaftListener listener(NodeId node) {
         groups.values().forEach(group -> group.restarted(node));
-        return new RoleWatch(this, node);
+        return new RoleChecker(this, node);
     }
 
-    /**
-     * The state machine to give to the next life of that replica instead of the application's own.
-     */
+    /** Wraps the state machine for a replica's next start. Open the group with the wrapper. */
     public StateMachine watch(GroupId group, NodeId node, StateMachine machine) {
         GroupRecord record = group(group);
         record.restarted(node);
@@ -73,64 +77,64 @@ public final class SafetyChecker {
     }
 
     /**
-     * The storage to give to the next life of that host instead of its own: what is synced must be
-     * found again, terms and votes don't go back, and logs match.
+     * Wraps the storage for a host's next start. The wrapper checks that synced data is recovered,
+     * that terms and votes never regress, and that logs match.
      */
     public Storage watch(NodeId node, Storage storage) {
         return (cluster, self) -> new WatchedLogStore(this, node, storage.open(cluster, self));
     }
 
-    /** The disk of that host was replaced by an empty one: what it held is excused. */
+    /** Records that a host's disk was erased, so that the loss of its data is not a violation. */
     public void wiped(NodeId node) {
         groups.values().forEach(group -> group.wiped(node));
     }
 
-    /** That message is on its way. */
+    /** Checks a message that is being sent. */
     public void sent(Envelope envelope) {
         breachIfAny(rounds.sent(envelope));
     }
 
-    /** How often a leader was elected, in all groups. */
+    /** Returns the number of leaders elected in all groups. */
     public long elections() {
         return elections;
     }
 
-    /** The last index that some replica has applied a command at; 0 when none has. */
+    /**
+     * Returns the index of the last command that any replica has applied, or 0 if there is none.
+     */
     public long lastApplied(GroupId group) {
         return group(group).lastApplied();
     }
 
-    /** Every command that any replica of the group has applied, in log order. */
+    /** Returns every command that any replica of the group has applied, in log order. */
     public List<Command> commands(GroupId group) {
         return group(group).commands();
     }
 
-    /**
-     * Whether each of the hosts has applied, in its present life, every command that any has
-     * applied.
-     */
+    /** Returns whether the current process of each given host has reached {@link #lastApplied}. */
     public boolean allApplied(GroupId group, Collection<NodeId> nodes) {
         return group(group).allApplied(nodes);
     }
 
-    /**
-     * What the state machine first answered to the command at an index; null when there is none.
-     */
+    /** Returns the first result of the command at an index, or {@code null} if there is none. */
     public @Nullable Payload answer(GroupId group, long index) {
         return group(group).answer(index);
     }
 
-    /** Whether one of the full replicas durably holds as much as each of the witnesses. */
+    /**
+     * Returns whether some given full replica's durable log is at least as up to date as every
+     * given witness's log.
+     */
     public boolean isCovered(GroupId group, Collection<NodeId> witnesses, Collection<NodeId> full) {
         return group(group).isCovered(witnesses, full);
     }
 
-    /** Who lives on that host's disk; null when it is empty. */
+    /** Returns the replica stored on a host's disk, or {@code null} if there is none. */
     public @Nullable ReplicaId replicaOn(GroupId group, NodeId node) {
         return group(group).replicaOn(node);
     }
 
-    /** Every breach so far; more than one only if somebody caught the first. */
+    /** Returns all violations so far. There can be several only if the first was caught. */
     public List<String> breaches() {
         return List.copyOf(breaches);
     }

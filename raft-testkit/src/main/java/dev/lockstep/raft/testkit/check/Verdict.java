@@ -1,19 +1,19 @@
 package dev.lockstep.raft.testkit.check;
 
 /**
- * What a checker found.
+ * Holds the result of a linearizability check.
  *
- * @param kind whether the history is all right
- * @param steps how many steps of the model the search took
- * @param explanation for people; empty when all is right
+ * @param kind the conclusion
+ * @param steps the number of model steps searched
+ * @param explanation a readable diagnosis; empty if the history is linearizable
  */
 public record Verdict(Kind kind, long steps, String explanation) {
-    /** Whether a history is all right. */
+    /** Classifies a history. */
     public enum Kind {
         LINEARIZABLE,
-        /** No order of the operations explains the answers. */
+        /** No valid order of the operations produces the observed results. */
         VIOLATED,
-        /** The search was given up before it was complete. */
+        /** The search reached its step limit. */
         UNDECIDED
     }
 

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * As {@link WatchedStateMachine}, of a machine that keeps its state itself: notes in each commit
- * the last command that is in it, so that what comes next after a restart must be the next one.
+ * A {@link WatchedStateMachine} for durable state machines. Each commit stores the index of its
+ * last command, to check that a restart resumes with the next one.
  */
 final class WatchedDurableMachine implements DurableStateMachine {
     private static final long OWN_KEY = Long.MAX_VALUE;
@@ -38,7 +38,7 @@ final class WatchedDurableMachine implements DurableStateMachine {
         record.restarted(node);
         for (Note note : machine.open()) {
             if (note.key() == OWN_KEY && note.value() != null) {
-                record.wentOn(node, note.value().asByteBuffer().getLong());
+                record.resumed(node, note.value().asByteBuffer().getLong());
             } else {
                 notes.add(note);
             }

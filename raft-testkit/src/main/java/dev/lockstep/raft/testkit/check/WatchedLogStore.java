@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A log store whose writes and recoveries are compared with what was written and synced before. */
+/** Checks a log store's writes and recoveries against what it previously wrote and synced. */
 final class WatchedLogStore implements LogStore {
     private static final long BYTES_PER_SYNC = 256;
 
@@ -68,7 +68,7 @@ final class WatchedLogStore implements LogStore {
     public void remove(GroupId group) throws IOException {
         GroupRecord record = checker.group(group);
         List<StoredReplica> kept = store.replicas();
-        record.wiped(node); // before it is done, as below
+        record.wiped(node); // recorded first, as in append
         store.remove(group);
         for (StoredReplica replica : kept) {
             if (replica.group().equals(group)) {
@@ -82,7 +82,7 @@ final class WatchedLogStore implements LogStore {
         if (appendsMeanwhile) {
             checker.hit("appended while a sync runs");
         }
-        // Before it is done: a crash in the middle may leave it done.
+        // Record first: the write may take effect even if the call crashes.
         checker.breachIfAny(checker.group(write.group()).wrote(node, write));
         HardState hardState = write.hardState();
         try {
@@ -129,7 +129,7 @@ final class WatchedLogStore implements LogStore {
         synced();
     }
 
-    /** So little that much is appended while a sync runs. */
+    /** Returns a small limit, so that appends often overlap a sync. */
     @Override
     public long bytesPerSync() {
         return Math.min(store.bytesPerSync(), BYTES_PER_SYNC);

@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Notes which snapshots a replica has made or fetched: it may find no others. */
+/** Records the snapshots that a replica takes or downloads; it must recover no others. */
 final class WatchedSnapshots implements SnapshotStore {
     private final SafetyChecker checker;
     private final NodeId node;
@@ -26,7 +26,7 @@ final class WatchedSnapshots implements SnapshotStore {
 
     @Override
     public SnapshotId write(GroupId group, SnapshotMeta meta, Content content) throws IOException {
-        // Before it is done: a crash in the middle may leave it done.
+        // Record first: the write may take effect even if the call crashes.
         checker.group(group).snapshot(node, meta.position());
         return store.write(group, meta, content);
     }

@@ -9,9 +9,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
 
-/**
- * A state machine whose commands are compared with those of its other replicas before it gets them.
- */
+/** Checks a state machine's commands and results against those of the other replicas. */
 final class WatchedStateMachine implements StateMachine {
     private final SafetyChecker checker;
     private final GroupRecord record;

@@ -1,6 +1,6 @@
 /**
- * Checkers: is a history of client operations linearizable, and did the replicas keep Raft's
- * promises?
+ * Provides checkers for the linearizability of client histories and for Raft's safety properties.
+ * They run on the calling thread.
  */
 @NullMarked
 package dev.lockstep.raft.testkit.check;

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Loopback ports that nobody else is given, also while the host that uses one is down; tests in
- * another JVM look for free ones at the same time.
+ * Reserves loopback ports, so that tests in other JVMs cannot take one while its host is down.
  *
- * <p>Linux lets several sockets bind a port as long as all set SO_REUSEADDR and none listens; so a
- * host may still listen there. Other systems forbid that, and there the ports are let go at once.
+ * <p>Linux lets several sockets bind one port if all set {@code SO_REUSEADDR} and none is
+ * listening, so a host can listen on a reserved port. On other systems {@link #letHostsListen}
+ * releases the reservations.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class HeldPorts implements AutoCloseable {
     private static final boolean CAN_HOLD =
@@ -21,10 +23,15 @@ public final class HeldPorts implements AutoCloseable {
 
     private final List<Socket> holders = new ArrayList<>();
 
-    /** Without any yet. */
+    /** Creates an instance with no reserved ports. */
     public HeldPorts() {}
 
-    /** The next one, as a host's address: {@code node=127.0.0.1:port}. */
+    /**
+     * Reserves a port.
+     *
+     * @return a peer address of the form {@code node=127.0.0.1:port}
+     * @throws IOException if no port can be bound
+     */
     public String next(String node) throws IOException {
         Socket holder = new Socket();
         holders.add(holder);
@@ -33,7 +40,10 @@ public final class HeldPorts implements AutoCloseable {
         return node + "=127.0.0.1:" + holder.getLocalPort();
     }
 
-    /** To be called when all are known, so that they differ. */
+    /**
+     * Makes the ports available to hosts. Call it after reserving all ports, so that they are
+     * distinct.
+     */
     public void letHostsListen() throws IOException {
         if (!CAN_HOLD) {
             close();

@@ -22,50 +22,49 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster for a test: a few hosts in this process, which the test starts, stops, kills and cuts
- * off from each other. A test gets one by {@link RaftClusterTest}; without JUnit, {@link #real} and
- * {@link #simulated} make one, to be closed by whoever made it.
+ * Runs several hosts in this process for a test to start, stop, kill and partition. JUnit tests
+ * receive a cluster through {@link RaftClusterTest}. Otherwise create one with {@link #real} or
+ * {@link #simulated} and close it after use.
  *
- * <p>In a <b>real</b> cluster everything is as in production: threads, files in a temporary
- * directory, sockets on ports that the system chose. Any thread may use it.
+ * <p>A <b>real</b> cluster uses production threads, files in a temporary directory and sockets on
+ * ephemeral ports. Any thread may use it.
  *
- * <p>In a <b>simulated</b> cluster the same runtime and log run in virtual time, on simulated disks
- * and a simulated network. Time passes only while the test waits, by {@code join} or {@code get} of
- * a future that it got from the cluster, or by a method of this class; so minutes take
- * milliseconds, the same seed and test do the same each time, and one thread at a time may use it.
- * At every step it is checked that Raft keeps its promises and that the state machines answer
- * alike.
+ * <p>A <b>simulated</b> cluster runs the same runtime and log in virtual time, on simulated disks
+ * and a simulated network. Time advances only while the test waits, either in a method of this
+ * class or in {@code join} or {@code get} on a future from the cluster. Minutes take milliseconds,
+ * and the same seed and test always produce the same run. Raft's safety properties and the state
+ * machines' results are checked at every step. Only one thread at a time may use it.
  */
 public final class RaftCluster implements AutoCloseable {
-    /** How many nodes may be added while it runs. */
+    /** The maximum number of nodes that {@link #add} can start. */
     private static final int SPARES = 3;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration WAIT_TIMEOUT = Duration.ofSeconds(30);
 
-    private final World world;
+    private final Environment environment;
     private final List<NodeId> all;
     private final List<NodeId> founders;
 
-    /** All that were ever started, or are to be. */
+    /** The initial nodes and those added since. */
     private final List<NodeId> nodes;
 
     private final Map<NodeId, RaftHost> hosts = new ConcurrentSkipListMap<>();
     private final Map<String, ReplicatedGroup<?>> groups = new ConcurrentSkipListMap<>();
-    private final Cuts cuts = new Cuts();
-    private final Complaints complaints = new Complaints();
+    private final Partitions cuts = new Partitions();
+    private final DeferredFailures deferredFailures = new DeferredFailures();
     private volatile RaftOptions options = RaftOptions.defaults();
     private volatile Function<String, RaftListener> listeners = node -> new RaftListener() {};
     private boolean begun;
-    private @Nullable Disturbance disturbance;
+    private @Nullable RandomFaults disturbance;
     private boolean filesKept;
     private boolean closed;
 
-    /** Makes the place for all nodes that there may be. */
-    interface Making {
-        World of(List<NodeId> nodes) throws IOException;
+    /** Creates the environment for all potential nodes. */
+    interface EnvironmentFactory {
+        Environment of(List<NodeId> nodes) throws IOException;
     }
 
-    RaftCluster(int nodes, Making making) {
+    RaftCluster(int nodes, EnvironmentFactory factory) {
         if (nodes < 1 || nodes > 9) {
             throw new IllegalArgumentException("a cluster has 1 to 9 nodes, not " + nodes);
         }
@@ -73,39 +72,45 @@ public final class RaftCluster implements AutoCloseable {
         founders = all.subList(0, nodes);
         this.nodes = new CopyOnWriteArrayList<>(founders);
         try {
-            world = making.of(all);
+            environment = factory.of(all);
         } catch (IOException e) {
-            throw new UncheckedIOException("no place for a cluster", e);
+            throw new UncheckedIOException(
+                    "cannot create the cluster's temporary directory or reserve its ports", e);
         }
     }
 
     /**
-     * Hosts as in production, all in this process.
+     * Creates a cluster on real threads, files and sockets.
      *
-     * @param nodes 1 to 9, called {@code n1}, {@code n2} and so on
+     * @param nodes the number of nodes, named {@code n1}, {@code n2} and so on
+     * @throws IllegalArgumentException if {@code nodes} is not between 1 and 9
+     * @throws UncheckedIOException if the directory or the ports cannot be allocated
      */
     public static RaftCluster real(int nodes) {
-        return new RaftCluster(nodes, RealWorld::new);
+        return new RaftCluster(nodes, RealEnvironment::new);
     }
 
     /**
-     * Hosts in virtual time.
+     * Creates a cluster that runs in virtual time.
      *
-     * @param nodes 1 to 9, called {@code n1}, {@code n2} and so on
-     * @param seed what chance does; the same seed and the same test do the same each time
+     * @param nodes the number of nodes, named {@code n1}, {@code n2} and so on
+     * @param seed determines all random choices
+     * @throws IllegalArgumentException if {@code nodes} is not between 1 and 9
      */
     public static RaftCluster simulated(int nodes, long seed) {
-        return new RaftCluster(nodes, places -> new SimulatedWorld(places, seed));
+        return new RaftCluster(nodes, places -> new SimulatedEnvironment(places, seed));
     }
 
-    /** Every node that was ever started or is to be, in order. */
+    /**
+     * Returns the names of the initial and added nodes in order, whether or not they are running.
+     */
     public List<String> nodes() {
         return nodes.stream().map(NodeId::value).toList();
     }
 
     /**
-     * What hosts are started with from now on: all of them, when it is called before the first
-     * group is opened.
+     * Sets the options for hosts started from now on. To affect all hosts, call it before opening
+     * the first group.
      */
     public RaftCluster options(RaftOptions limits) {
         options = limits;
@@ -113,11 +118,10 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
-     * Who hears what becomes of a node's groups, such as which of them it leads, for hosts that are
-     * started from now on: all of them, when it is called before the first group is opened.
+     * Sets the listeners for hosts started from now on. To affect all hosts, call it before opening
+     * the first group. In a simulated cluster, listeners run on the test's thread while it waits.
      *
-     * @param byNode gives the one for a node's next start, by the node's name. What it is told in a
-     *     simulated cluster comes while the test waits, in that thread
+     * @param byNode returns the listener for a node name each time that node starts
      */
     public RaftCluster listener(Function<String, RaftListener> byNode) {
         listeners = byNode;
@@ -125,27 +129,29 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
-     * Opens a group on every node; it is founded by those that the cluster began with.
+     * Opens a group on every running node, with the cluster's initial nodes as its initial voters.
      *
-     * @param machine makes one in its first state, for each start of each replica
+     * @param machine creates a state machine in its initial state each time a replica starts
+     * @throws IllegalStateException if the group is already open
      */
     public <M extends StateMachine> ReplicatedGroup<M> open(
             String group, Supplier<? extends M> machine) {
         if (groups.containsKey(group)) {
-            throw new IllegalStateException("group " + group + " is open in this cluster already");
+            throw new IllegalStateException("group " + group + " is already open in this cluster");
         }
         startFirst();
-        ReplicatedGroup<M> opened = new ReplicatedGroup<>(this, world, group, founders, machine);
+        ReplicatedGroup<M> opened =
+                new ReplicatedGroup<>(this, environment, group, founders, machine);
         groups.put(group, opened);
         hosts.forEach(opened::openOn);
         return opened;
     }
 
     /**
-     * The host of a node, for an application that opens its groups itself. In a simulated cluster
-     * wait by {@link #join} for what is asked of such a group.
+     * Returns a node's host, for applications that open groups themselves. In a simulated cluster,
+     * wait for the futures of such groups with {@link #join}.
      *
-     * @throws IllegalStateException when the node is down
+     * @throws IllegalStateException if the node is down
      */
     public RaftHost host(String node) {
         startFirst();
@@ -156,34 +162,45 @@ public final class RaftCluster implements AutoCloseable {
         return host;
     }
 
-    /** Closes a node's host, which hands over what it leads. */
+    /**
+     * Shuts a node down gracefully, which transfers leadership of the groups that it leads.
+     *
+     * @throws IllegalStateException if the node is down
+     */
     public void stop(String node) {
-        end(node, world::stop);
+        end(node, environment::stop);
     }
 
     /**
-     * Ends a node as if its process were killed. Nobody hears a farewell from it. In a simulated
-     * cluster its machine loses its power, and with that what wasn't synced.
+     * Stops a node as if its process were killed, without notifying its peers. In a simulated
+     * cluster the machine also loses power, so unsynced writes may be lost.
+     *
+     * @throws IllegalStateException if the node is down
      */
     public void kill(String node) {
-        end(node, world::kill);
+        end(node, environment::kill);
     }
 
-    /** Starts a node again, on the files that it left, with all groups of this cluster. */
+    /**
+     * Restarts a node on its existing files and reopens this cluster's groups.
+     *
+     * @throws IllegalStateException if the node is running
+     */
     public void start(String node) {
         NodeId id = known(node);
         if (hosts.containsKey(id)) {
-            throw new IllegalStateException(node + " runs already");
+            throw new IllegalStateException(node + " is already running");
         }
         RaftHost host = startHost(id);
         groups.values().forEach(group -> group.openOn(id, host));
     }
 
     /**
-     * Starts one more node, with an empty directory. There the groups are open, but it is no member
-     * of them until {@link RaftGroup#changeMembers} makes it one.
+     * Starts an additional node with an empty directory and opens this cluster's groups on it. The
+     * node is not a member until {@link RaftGroup#changeMembers} adds it.
      *
-     * @return its name
+     * @return the node's name
+     * @throws IllegalStateException if three nodes have already been added
      */
     public String add() {
         if (nodes.size() == all.size()) {
@@ -196,99 +213,103 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
-     * Cuts these nodes off from the others, in both directions: what they send each other vanishes.
-     * Among themselves they are connected as before.
+     * Partitions the given nodes from all others by dropping messages in both directions. Links
+     * among the given nodes are unaffected.
      */
-    public void isolate(String... inhabitants) {
-        List<NodeId> side = Arrays.stream(inhabitants).map(this::known).toList();
+    public void isolate(String... isolated) {
+        List<NodeId> side = Arrays.stream(isolated).map(this::known).toList();
         for (NodeId inside : side) {
             for (NodeId outside : nodes) {
                 if (!side.contains(outside) && !cuts.between(inside, outside)) {
                     cuts.add(inside, outside);
-                    world.cut(inside, outside);
+                    environment.cut(inside, outside);
                 }
             }
         }
     }
 
-    /** Takes back what {@link #isolate} did to this node. */
+    /** Undoes {@link #isolate} for one node. */
     void connect(String node) {
         NodeId id = known(node);
         for (NodeId other : nodes) {
             if (cuts.between(id, other)) {
                 cuts.remove(id, other);
-                world.mend(id, other);
+                environment.heal(id, other);
             }
         }
     }
 
     /**
-     * From now on, until {@link #heal}, nodes fail and come back, one at a time: some are killed,
-     * some cut off, for up to four seconds. In a simulated cluster the seed decides when and which.
-     * Commands then end as not done or unknown now and then, as they do in production.
+     * Starts killing or isolating random nodes, one at a time and for up to four seconds each,
+     * until {@link #heal}. In a simulated cluster the seed determines the schedule. As in
+     * production, some commands then fail with {@code NotDone} or {@code OutcomeUnknown}.
      */
     public void disturb() {
         startFirst();
         heal();
-        Disturbance begun = new Disturbance(this, world, world.random(), complaints);
+        RandomFaults begun =
+                new RandomFaults(this, environment, environment.random(), deferredFailures);
         disturbance = begun;
         begun.later();
     }
 
-    /** Ends {@link #disturb}, and connects everybody again. */
+    /** Stops {@link #disturb}, restarts a node that it killed, and removes all partitions. */
     public void heal() {
-        Disturbance ending = disturbance;
+        RandomFaults ending = disturbance;
         disturbance = null;
         if (ending != null) {
             ending.end();
-            ending.mend();
+            ending.heal();
         }
         nodes().forEach(this::connect);
     }
 
     /**
-     * Waits for a future. That is {@code future.join()}, but for a simulated cluster, where time
-     * passes while this waits for something that was put together, as by {@code
+     * Waits for a future like {@link CompletableFuture#join}, advancing virtual time in a simulated
+     * cluster. Use it for futures that do not come from the cluster, such as the result of {@code
      * CompletableFuture.allOf}.
      */
     public <T> T join(CompletableFuture<T> future) {
-        return world.join(future);
+        return environment.join(future);
     }
 
     /**
-     * Waits until something is so.
+     * Waits until a condition holds.
      *
-     * @param what how a failure calls it
-     * @throws AssertionError when it isn't within 30 seconds, which pass at once in a simulated
-     *     cluster
+     * @param what describes the condition in the failure message
+     * @throws AssertionError if it does not hold within 30 seconds, which are virtual in a
+     *     simulated cluster
      */
     public void waitUntil(String what, BooleanSupplier done) {
-        if (!world.waitUntil(done, PATIENCE)) {
+        if (!environment.waitUntil(done, WAIT_TIMEOUT)) {
             throw new AssertionError(
-                    "not within "
-                            + PATIENCE.toSeconds()
+                    "condition not met within "
+                            + WAIT_TIMEOUT.toSeconds()
                             + " seconds: "
                             + what
-                            + ". The cluster:"
+                            + ". Cluster state:"
                             + this);
         }
     }
 
-    /** Lets time pass; in a simulated cluster that takes none. */
+    /** Sleeps for the given duration, or advances virtual time by it in a simulated cluster. */
     public void pass(Duration time) {
-        world.pass(time);
+        environment.pass(time);
     }
 
     /**
-     * Does something when that much time has passed, and not in the test's own course: for clients
-     * that go on while the test does something else. In a simulated cluster it is done in its time;
-     * in a real one on another thread.
+     * Schedules a background action, such as a client request. A simulated cluster runs it in
+     * virtual time while the test waits; a real cluster runs it on another thread.
      */
     public void later(Duration delay, Runnable action) {
-        world.later(delay, action);
+        environment.later(delay, action);
     }
 
-    /** Ends all hosts and deletes their files. */
+    /**
+     * Stops all hosts and deletes their files.
+     *
+     * @throws UncheckedIOException if a host cannot be stopped or a file cannot be deleted
+     */
     @Override
     public void close() {
         if (closed) {
@@ -298,21 +319,21 @@ public final class RaftCluster implements AutoCloseable {
         if (disturbance != null) {
             disturbance.end();
         }
-        IOException trouble = new IOException("not everything has ended");
-        hosts.forEach((node, host) -> attempt(() -> world.kill(node, host), trouble));
+        IOException trouble = new IOException("shutdown failed; see the suppressed exceptions");
+        hosts.forEach((node, host) -> attempt(() -> environment.kill(node, host), trouble));
         hosts.clear();
-        attempt(() -> world.close(filesKept), trouble);
+        attempt(() -> environment.close(filesKept), trouble);
         if (trouble.getSuppressed().length > 0) {
-            throw new UncheckedIOException("the cluster was not closed in order", trouble);
+            throw new UncheckedIOException("the cluster did not close cleanly", trouble);
         }
     }
 
-    private interface Closing {
+    private interface CloseAction {
         void run() throws IOException;
     }
 
-    /** A host that is stuck must not keep the others open. */
-    private static void attempt(Closing closing, IOException trouble) {
+    /** Collects failures, so that a stuck host does not keep the others open. */
+    private static void attempt(CloseAction closing, IOException trouble) {
         try {
             closing.run();
         } catch (IOException | RuntimeException e) {
@@ -320,23 +341,23 @@ public final class RaftCluster implements AutoCloseable {
         }
     }
 
-    /** Lets the files stay that {@link #evidence} names. */
+    /** Keeps the files mentioned by {@link #diagnostics} when the cluster is closed. */
     void keepFiles() {
         filesKept = true;
     }
 
-    String evidence() {
-        return world.evidence();
+    String diagnostics() {
+        return environment.diagnostics();
     }
 
-    /** Why a test fails though it has passed. */
-    List<String> complaints() {
-        String complaint = world.complaint();
+    /** Returns the problems that fail the test even if its body passed. */
+    List<String> deferredFailures() {
+        String complaint = environment.misuse();
         if (complaint != null) {
-            complaints.add(complaint);
+            deferredFailures.add(complaint);
         }
-        hosts.forEach((node, host) -> complaints.addStopped(node, host));
-        return complaints.all();
+        hosts.forEach((node, host) -> deferredFailures.addStopped(node, host));
+        return deferredFailures.all();
     }
 
     List<String> running() {
@@ -359,24 +380,24 @@ public final class RaftCluster implements AutoCloseable {
         return id;
     }
 
-    private interface Ending {
+    private interface StopAction {
         void end(NodeId node, RaftHost host) throws IOException;
     }
 
-    private void end(String node, Ending ending) {
+    private void end(String node, StopAction ending) {
         RaftHost host = host(node);
         NodeId id = known(node);
-        complaints.addStopped(id, host);
+        deferredFailures.addStopped(id, host);
         hosts.remove(id);
         groups.values().forEach(group -> group.ended(id));
         try {
             ending.end(id, host);
         } catch (IOException e) {
-            throw new UncheckedIOException(node + " was not closed in order", e);
+            throw new UncheckedIOException(node + " did not close cleanly", e);
         }
     }
 
-    /** Not before anybody needs them, so that there is time to set options. */
+    /** Starts the initial hosts lazily, so that the test can set options first. */
     private void startFirst() {
         if (!begun) {
             begun = true;
@@ -388,7 +409,7 @@ public final class RaftCluster implements AutoCloseable {
 
     private RaftHost startHost(NodeId node) {
         try {
-            RaftHost host = world.start(node, nodes, options, listeners.apply(node.value()));
+            RaftHost host = environment.start(node, nodes, options, listeners.apply(node.value()));
             hosts.put(node, host);
             return host;
         } catch (IOException e) {
@@ -396,7 +417,7 @@ public final class RaftCluster implements AutoCloseable {
         }
     }
 
-    /** Which nodes run, and how their replicas are. */
+    /** Describes which nodes are running and the status of their replicas. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder();

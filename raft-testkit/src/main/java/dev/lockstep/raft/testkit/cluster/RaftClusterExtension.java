@@ -14,19 +14,22 @@ import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** What {@link RaftClusterTest} does; registered by it. */
+/**
+ * Creates, injects and closes the clusters of {@link RaftClusterTest}, which registers this
+ * extension.
+ */
 public final class RaftClusterExtension
         implements ParameterResolver, AfterEachCallback, AfterAllCallback {
     private static final ExtensionContext.Namespace CLUSTERS =
             ExtensionContext.Namespace.create(RaftClusterExtension.class);
 
-    /** The annotation that counts, and what bears it, for which there is one cluster at a time. */
-    private record Wanted(AnnotatedElement by, RaftClusterTest cluster) {}
+    /** The nearest annotation and the annotated element, which has one cluster at a time. */
+    private record Declaration(AnnotatedElement by, RaftClusterTest cluster) {}
 
-    /** For JUnit. */
+    /** Creates the extension. Called by JUnit. */
     public RaftClusterExtension() {}
 
-    /** So that a constructor's parameter belongs to one test, as the others do. */
+    /** Scopes constructor parameters to a single test, like method parameters. */
     @Override
     public ExtensionContextScope getTestInstantiationExtensionContextScope(ExtensionContext root) {
         return ExtensionContextScope.TEST_METHOD;
@@ -37,10 +40,10 @@ public final class RaftClusterExtension
         return parameter.getParameter().getType() == RaftCluster.class;
     }
 
-    /** Takes the one that this test has, or that its class has, or makes one here. */
+    /** Returns the cluster of the test or its class, creating one if necessary. */
     @Override
     public RaftCluster resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        Wanted wanted = wanted(context);
+        Declaration wanted = wanted(context);
         ExtensionContext.Store store = context.getStore(CLUSTERS);
         RaftCluster cluster = store.get(wanted.by(), RaftCluster.class);
         if (cluster == null) {
@@ -50,7 +53,7 @@ public final class RaftClusterExtension
         return cluster;
     }
 
-    private static Wanted wanted(ExtensionContext context) {
+    private static Declaration wanted(ExtensionContext context) {
         for (Optional<ExtensionContext> at = Optional.of(context);
                 at.isPresent();
                 at = at.get().getParent()) {
@@ -58,7 +61,7 @@ public final class RaftClusterExtension
             Optional<RaftClusterTest> found =
                     AnnotationSupport.findAnnotation(element, RaftClusterTest.class);
             if (element != null && found.isPresent()) {
-                return new Wanted(element, found.get());
+                return new Declaration(element, found.get());
             }
         }
         throw new ExtensionConfigurationException(
@@ -69,8 +72,8 @@ public final class RaftClusterExtension
     private static RaftCluster make(RaftClusterTest wanted, ExtensionContext context) {
         if (wanted.seed() != 0 && !wanted.simulated()) {
             throw new ExtensionConfigurationException(
-                    "@RaftClusterTest has a seed, which a real cluster can't follow: add simulated"
-                            + " = true, or leave the seed out");
+                    "@RaftClusterTest has a seed, which requires a simulated cluster:"
+                            + " add simulated = true, or remove the seed");
         }
         try {
             return wanted.simulated()
@@ -97,24 +100,24 @@ public final class RaftClusterExtension
         end(context);
     }
 
-    /** Looks after the cluster that was used, and closes it if it was made for this context. */
+    /** Reports the cluster's problems, and closes it if this context created it. */
     private static void end(ExtensionContext context) {
-        Wanted wanted = wanted(context);
+        Declaration wanted = wanted(context);
         ExtensionContext.Store store = context.getStore(CLUSTERS);
         RaftCluster used = store.get(wanted.by(), RaftCluster.class);
         if (used == null) {
             return;
         }
         Throwable failure = context.getExecutionException().orElse(null);
-        List<String> complaints = used.complaints();
+        List<String> complaints = used.deferredFailures();
         if (failure == null && !complaints.isEmpty()) {
             failure = new AssertionError(String.join("; ", complaints));
         }
         if (failure != null) {
             used.keepFiles();
-            failure.addSuppressed(new Evidence(evidence(used, complaints)));
+            failure.addSuppressed(new Diagnostics(evidence(used, complaints)));
         }
-        // Only this context's own; one of the class is there until its end.
+        // A cluster shared by the class stays open until the class finishes.
         if (store.remove(wanted.by()) != null) {
             close(used, failure);
         }
@@ -130,20 +133,20 @@ public final class RaftClusterExtension
             if (failure == null) {
                 throw e;
             }
-            failure.addSuppressed(e); // which matters more
+            failure.addSuppressed(e); // the test's own failure takes precedence
         }
     }
 
     private static String evidence(RaftCluster used, List<String> complaints) {
-        return Stream.concat(complaints.stream(), Stream.of(used.evidence()))
+        return Stream.concat(complaints.stream(), Stream.of(used.diagnostics()))
                 .collect(Collectors.joining("; "));
     }
 
-    /** Where to look, in the trace of a failure. */
-    private static final class Evidence extends Exception {
+    /** Attaches diagnostics to a failure's stack trace. */
+    private static final class Diagnostics extends Exception {
         private static final long serialVersionUID = 1;
 
-        Evidence(String where) {
+        Diagnostics(String where) {
             super(where, null, false, false);
         }
     }

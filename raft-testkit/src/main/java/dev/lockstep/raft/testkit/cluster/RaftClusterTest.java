@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives tests a {@link RaftCluster} as a parameter:
+ * Injects a {@link RaftCluster} into tests as a parameter.
  *
  * <pre>{@code
  * @RaftClusterTest(nodes = 3)
- * void goesOnWithoutItsLeader(RaftCluster cluster) {
+ * void survivesLeaderFailure(RaftCluster cluster) {
  *     ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
  *     counter.onLeader().propose(Payload.of(1)).join();
  *     cluster.kill(counter.leader());
@@ -22,16 +22,16 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * }
  * }</pre>
  *
- * <p>On a method it makes that a {@code @Test}. On a class it is for all its tests, those of nested
- * classes and of other kinds too, such as {@code @RepeatedTest} and {@code @ParameterizedTest}; the
- * nearest one counts.
+ * <p>On a method this annotation implies {@code @Test}. On a class it applies to all tests,
+ * including nested, repeated and parameterized ones. The nearest annotation takes precedence.
  *
- * <p>Each test has a cluster of its own, shared with its {@code @BeforeEach} and {@code @AfterEach}
- * methods and its constructor, unless a {@code @BeforeAll} method takes one: then all tests of that
- * class share it. Afterwards everything is stopped and deleted. When a test fails, a suppressed
- * exception says where the nodes' files were kept, or which seed it was. A test fails, too, when a
- * replica has stopped by itself, since its state machine threw, or made of the same commands
- * another state than the others.
+ * <p>Each test gets its own cluster, shared with its constructor and its {@code @BeforeEach} and
+ * {@code @AfterEach} methods. If a {@code @BeforeAll} method takes a cluster, all tests of the
+ * class share that one. Afterwards the hosts are stopped and their files deleted.
+ *
+ * <p>If a test fails, a suppressed exception gives the seed or the directory in which the files
+ * were kept. A test also fails if a replica halted, for example because its state machine threw an
+ * exception or diverged from the others.
  */
 @Documented
 @Inherited
@@ -40,15 +40,15 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(RaftClusterExtension.class)
 @Test
 public @interface RaftClusterTest {
-    /** How many nodes there are, 1 to 9. */
+    /** Returns the number of nodes, from 1 to 9. */
     int nodes() default 3;
 
-    /** Whether the cluster runs in virtual time; see {@link RaftCluster}. */
+    /** Returns whether the cluster runs in virtual time; see {@link RaftCluster}. */
     boolean simulated() default false;
 
     /**
-     * Of a simulated cluster; 0 for one that belongs to the test: another for each test and each
-     * repetition, the same in every run.
+     * Returns the seed of a simulated cluster. The default, 0, derives a seed that differs for each
+     * test and repetition but is the same in every run.
      */
     long seed() default 0;
 }

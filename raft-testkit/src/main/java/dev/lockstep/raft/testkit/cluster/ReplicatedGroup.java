@@ -20,13 +20,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group that is open on the nodes of a {@link RaftCluster}.
+ * Gives access to the replicas of one group in a {@link RaftCluster}. It follows the cluster's
+ * threading rules.
  *
- * @param <M> the application's state machine
+ * @param <M> the state machine type
  */
 public final class ReplicatedGroup<M extends StateMachine> {
     private final RaftCluster cluster;
-    private final World world;
+    private final Environment environment;
     private final String name;
     private final List<NodeId> founders;
     private final Supplier<? extends M> machine;
@@ -36,12 +37,12 @@ public final class ReplicatedGroup<M extends StateMachine> {
 
     ReplicatedGroup(
             RaftCluster cluster,
-            World world,
+            Environment environment,
             String name,
             List<NodeId> founders,
             Supplier<? extends M> machine) {
         this.cluster = cluster;
-        this.world = world;
+        this.environment = environment;
         this.name = name;
         this.founders = founders;
         this.machine = machine;
@@ -49,7 +50,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
 
     void openOn(NodeId node, RaftHost host) {
         M fresh = machine.get();
-        RaftGroup group = world.open(host, name, founders, fresh);
+        RaftGroup group = environment.open(host, name, founders, fresh);
         replicas.put(node, new Replica<>(group, fresh));
     }
 
@@ -58,9 +59,9 @@ public final class ReplicatedGroup<M extends StateMachine> {
     }
 
     /**
-     * The group as that node's host has it.
+     * Returns the group's handle on the given node.
      *
-     * @throws IllegalStateException when the node is down
+     * @throws IllegalStateException if the node is down
      */
     public RaftGroup on(String node) {
         Replica<M> replica = replicas.get(cluster.known(node));
@@ -70,23 +71,25 @@ public final class ReplicatedGroup<M extends StateMachine> {
         return replica.group;
     }
 
-    /** The group as its leader's host has it; waits until there is one. */
+    /** Waits for a {@linkplain #leader leader} and returns the group's handle on that node. */
     public RaftGroup onLeader() {
         Replica<M> replica;
-        do { // it may be killed just now
+        do { // the leader may be killed concurrently
             replica = replicas.get(NodeId.of(leader()));
         } while (replica == null);
         return replica.group;
     }
 
     /**
-     * Waits until a node leads that can reach a majority, and tells which. One that was just cut
-     * off may still think that it leads; it isn't meant.
+     * Waits for a leader that can reach a majority and returns its node name. An isolated node that
+     * still considers itself leader is ignored.
+     *
+     * @throws AssertionError if there is no such leader within 30 seconds
      */
     public String leader() {
         AtomicReference<@Nullable NodeId> leader = new AtomicReference<>();
         cluster.waitUntil(
-                "somebody leads " + name,
+                "group " + name + " has a leader",
                 () -> {
                     leader.set(leaderNow());
                     return leader.get() != null;
@@ -126,12 +129,12 @@ public final class ReplicatedGroup<M extends StateMachine> {
     }
 
     /**
-     * Asserts that every member that runs holds the same state, once each has applied all that was
-     * proposed. Nothing may be proposed meanwhile.
+     * Waits until all running members have applied the whole log, then asserts that their states
+     * are equal. Do not propose commands during this call.
      *
-     * @param view what is compared, by {@code equals}: such as a map that the state machine holds,
-     *     or its answer to a query
-     * @throws AssertionError telling what each of them holds, or who didn't get so far
+     * @param view extracts the value to compare with {@code equals}, such as a map or a query
+     *     result
+     * @throws AssertionError if the states differ or a member does not catch up within 30 seconds
      */
     public void assertSameState(Function<? super M, ?> view) {
         Map<NodeId, Object> views = new TreeMap<>();
@@ -151,7 +154,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
         }
     }
 
-    /** The end of the log, if every member that runs has applied all of it; else 0. */
+    /** Returns the last log index if all running members have applied it, otherwise 0. */
     private long appliedByAll() {
         NodeId leader = leaderNow();
         Replica<M> leading = leader == null ? null : replicas.get(leader);

@@ -14,25 +14,22 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A transport whose messages vanish where the network is cut, and all of them once it is severed.
- */
+/** Wraps a transport to drop messages across partitions, and all messages once it is severed. */
 final class SeverableTransport implements Transport {
     private final NodeId node;
     private final Transport carrier;
-    private final Cuts cuts;
+    private final Partitions cuts;
     private volatile boolean severed;
     private @Nullable Gate gate;
 
-    SeverableTransport(NodeId node, Transport carrier, Cuts cuts) {
+    SeverableTransport(NodeId node, Transport carrier, Partitions cuts) {
         this.node = node;
         this.carrier = carrier;
         this.cuts = cuts;
     }
 
     /**
-     * Ends all connections, as seen from here. The host's own loop hears of it before anything that
-     * is done after this.
+     * Reports all peers as disconnected. The host's loop sees this before any task submitted later.
      */
     void sever() {
         severed = true;
@@ -78,7 +75,7 @@ final class SeverableTransport implements Transport {
         carrier.close();
     }
 
-    /** In the loop of the transport only. */
+    /** Confined to the transport's loop. */
     private final class Gate implements Receiver {
         private final Receiver host;
         private final Set<NodeId> connected = new TreeSet<>();

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test's calls of a simulated host's API: each is a turn of the test's thread, and the futures
- * that come back are such as it may wait for.
+ * Proxies a simulated host's API. Each call has exclusive use of the simulation, and waiting for a
+ * returned future advances virtual time.
  */
 final class SimulatedCalls implements InvocationHandler {
     private final Object target;
@@ -49,7 +49,7 @@ final class SimulatedCalls implements InvocationHandler {
         }
     }
 
-    /** What is called too, such as a session, is watched too. */
+    /** Also proxies API objects in results, such as sessions. */
     private @Nullable Object watched(@Nullable Object value) {
         if (value != null) {
             for (Class<?> api : value.getClass().getInterfaces()) {

@@ -7,8 +7,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * What a simulated cluster answers with. Time passes there while somebody waits for this, or for
- * what depends on it; and whatever is to run elsewhere or later runs in that time.
+ * A future that advances virtual time while a caller waits for it or for a dependent stage.
+ * Asynchronous stages and timeouts also run in virtual time.
  */
 final class SimulatedFuture<T> extends CompletableFuture<T> {
     private final TestThread thread;
@@ -43,7 +43,8 @@ final class SimulatedFuture<T> extends CompletableFuture<T> {
     public T get(long timeout, TimeUnit unit)
             throws InterruptedException, ExecutionException, TimeoutException {
         if (!isDone() && !thread.passUntil(this::isDone, unit.toNanos(timeout))) {
-            throw new TimeoutException("after " + timeout + " " + unit + " of the cluster's time");
+            throw new TimeoutException(
+                    "timed out after " + timeout + " " + unit + " of virtual time");
         }
         return super.get();
     }
@@ -55,11 +56,11 @@ final class SimulatedFuture<T> extends CompletableFuture<T> {
                 () ->
                         completeExceptionally(
                                 new TimeoutException(
-                                        "after "
+                                        "timed out after "
                                                 + timeout
                                                 + " "
                                                 + unit
-                                                + " of the cluster's time")));
+                                                + " of virtual time")));
         return this;
     }
 

@@ -17,37 +17,38 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread of a test beside its simulated cluster, where time passes only while the test waits:
- * then this thread runs the cluster. So one thread at a time may use it.
+ * Drives a simulated cluster on the test's thread while the test waits. Only one thread at a time
+ * may use the cluster.
  */
 final class TestThread {
     private static final long LONGEST_WAIT_NANOS = TimeUnit.MINUTES.toNanos(10);
-    private static final Duration LOOK = Duration.ofSeconds(2);
+    private static final Duration WATCHDOG_INTERVAL = Duration.ofSeconds(2);
 
-    /** What is wrong then. */
+    /** The error for a wait that does not advance virtual time. */
     static final String STUCK =
-            "time stands still in a simulated cluster while the test waits for something that it"
-                    + " didn't get from a ReplicatedGroup, such as CompletableFuture.allOf(…), or the"
-                    + " answer of a group that was opened on a RaftHost; wait with RaftCluster.join(…)";
+            "virtual time does not advance while the test waits for a future that did"
+                    + " not come from a ReplicatedGroup, such as CompletableFuture.allOf(...) "
+                    + "or a future of a group opened directly on a RaftHost; wait with "
+                    + "RaftCluster.join(...)";
 
     private final VirtualTime time;
     private final Runnable stuck;
-    private final long lookMillis;
+    private final long watchdogMillis;
     private final ReentrantLock turn = new ReentrantLock();
 
-    /** Who has the turn; null while nobody does, or it is only looked how it stands. */
+    /** The thread that holds the lock; null if it is free or held by the watchdog. */
     private volatile @Nullable Thread user;
 
-    /** By their numbers, in order. */
-    private final Map<Long, Asked> pending = new TreeMap<>();
+    /** The outstanding calls, in call order. */
+    private final Map<Long, PendingCall> pending = new TreeMap<>();
 
     /**
-     * What waits for the cluster.
+     * An outstanding call.
      *
-     * @param node whose host will answer
-     * @param changes whether the answer tells of something that may have been done without it
+     * @param node the node that was called
+     * @param changes whether the call may take effect even if it never completes
      */
-    private record Asked(NodeId node, boolean changes, CompletableFuture<?> future) {
+    private record PendingCall(NodeId node, boolean changes, CompletableFuture<?> future) {
         RuntimeException killed() {
             return changes
                     ? new OutcomeUnknown(node + " was killed; the command may have taken effect")
@@ -62,20 +63,20 @@ final class TestThread {
     private boolean closed;
 
     /**
-     * @param stuck lets go of a test that waits for what this thread can't bring
+     * @param stuck releases a test that is blocked on a future that cannot complete
      */
     TestThread(VirtualTime time, Runnable stuck) {
-        this(time, stuck, LOOK);
+        this(time, stuck, WATCHDOG_INTERVAL);
     }
 
     /**
-     * @param look how long the test may wait so
+     * @param look the interval at which the watchdog checks for a blocked test
      */
     TestThread(VirtualTime time, Runnable stuck, Duration look) {
         this.stuck = stuck;
         this.time = time;
-        this.lookMillis = look.toMillis();
-        lookLater(0);
+        this.watchdogMillis = look.toMillis();
+        scheduleWatchdog(0);
     }
 
     /** Begins a call into the cluster; {@link #leave} ends it. */
@@ -83,11 +84,11 @@ final class TestThread {
         while (!turn.tryLock()) {
             if (user != null) {
                 throw new IllegalStateException(
-                        "a simulated cluster is used by one thread at a time, since everything in"
-                                + " it happens in one order. Propose several commands, then wait"
-                                + " for all, or use a real cluster");
+                        "a simulated cluster can be used by only one thread at a "
+                                + "time. For concurrency, propose several commands and then "
+                                + "wait for all of them, or use a real cluster");
             }
-            Thread.onSpinWait(); // it is only being looked at
+            Thread.onSpinWait(); // the watchdog holds the lock briefly
         }
         user = Thread.currentThread();
         last = Thread.currentThread();
@@ -101,7 +102,10 @@ final class TestThread {
         turn.unlock();
     }
 
-    /** Lets time pass until it is so, but at most so much; returns whether it is. */
+    /**
+     * Advances virtual time until the condition holds or the limit passes; returns whether it
+     * holds.
+     */
     boolean passUntil(BooleanSupplier done, long limitNanos) {
         enter();
         try {
@@ -110,8 +114,9 @@ final class TestThread {
             }
             if (passing) {
                 throw new IllegalStateException(
-                        "something waits in a callback of the cluster, which would block the thread"
-                                + " that was to bring what it waits for; use thenCompose and its like");
+                        "cannot wait in a callback of the cluster: this blocks the "
+                                + "thread that must complete the wait. Use thenCompose or a "
+                                + "similar method");
             }
             passing = true;
             try {
@@ -127,21 +132,21 @@ final class TestThread {
     void await(CompletableFuture<?> future) {
         if (!passUntil(future::isDone, LONGEST_WAIT_NANOS)) {
             throw new IllegalStateException(
-                    "waited for 10 minutes of the cluster's time, and nothing completed " + future);
+                    "timed out after 10 minutes of virtual time waiting for " + future);
         }
     }
 
     /**
-     * What completes as the answer does, and lets time pass while the test waits for it.
+     * Wraps a future so that waiting for it advances virtual time.
      *
-     * @param changes whether something may have been done though no answer comes
-     * @param form makes what the test gets of the answer
+     * @param changes whether the call may take effect even if it never completes
+     * @param form converts the result
      */
     <T> CompletableFuture<T> waitable(
             NodeId node, boolean changes, CompletableFuture<?> answer, Function<Object, T> form) {
         SimulatedFuture<T> future = new SimulatedFuture<>(this);
         long number = ++asked;
-        pending.put(number, new Asked(node, changes, future));
+        pending.put(number, new PendingCall(node, changes, future));
         CompletableFuture<?> unused =
                 answer.whenComplete(
                         (value, error) -> {
@@ -155,14 +160,14 @@ final class TestThread {
         return future;
     }
 
-    /** Runs something as soon as time passes. */
+    /** Schedules a task in virtual time. */
     void later(long nanos, Runnable task) {
         time.after(nanos, "test", task);
     }
 
-    /** Ends what waits for a host that will never answer. */
+    /** Fails the outstanding calls of a killed node. */
     void killed(NodeId node) {
-        List<Asked> ended =
+        List<PendingCall> ended =
                 pending.values().stream().filter(each -> each.node().equals(node)).toList();
         pending.values().removeAll(ended);
         ended.forEach(each -> each.future().completeExceptionally(each.killed()));
@@ -175,15 +180,15 @@ final class TestThread {
     }
 
     /**
-     * A test that waits for something that this class can't see, such as {@code
-     * CompletableFuture.allOf(…).join()}, would wait for ever, since nothing moves meanwhile.
+     * Schedules the watchdog. Without it, a wait that does not advance virtual time, such as {@code
+     * CompletableFuture.allOf(...).join()}, would block forever.
      */
-    private void lookLater(long turnsBefore) {
-        CompletableFuture.delayedExecutor(lookMillis, TimeUnit.MILLISECONDS)
-                .execute(() -> look(turnsBefore));
+    private void scheduleWatchdog(long turnsBefore) {
+        CompletableFuture.delayedExecutor(watchdogMillis, TimeUnit.MILLISECONDS)
+                .execute(() -> checkBlocked(turnsBefore));
     }
 
-    private void look(long turnsBefore) {
+    private void checkBlocked(long turnsBefore) {
         long now = turnsBefore;
         if (turn.tryLock()) {
             try {
@@ -200,7 +205,7 @@ final class TestThread {
                 turn.unlock();
             }
         }
-        lookLater(now);
+        scheduleWatchdog(now);
     }
 
     private static boolean waitsForFuture(Thread thread) {
@@ -213,7 +218,7 @@ final class TestThread {
     }
 
     private void failAll() {
-        List<Asked> all = List.copyOf(pending.values());
+        List<PendingCall> all = List.copyOf(pending.values());
         pending.clear();
         all.forEach(each -> each.future().completeExceptionally(new IllegalStateException(STUCK)));
     }

@@ -1,4 +1,7 @@
-/** Clusters for tests of applications: {@code @RaftClusterTest}, on real threads or simulated. */
+/**
+ * Provides clusters for application tests through {@code @RaftClusterTest}. A real cluster runs on
+ * its hosts' threads, a simulated one on the test's thread.
+ */
 @NullMarked
 package dev.lockstep.raft.testkit.cluster;
 

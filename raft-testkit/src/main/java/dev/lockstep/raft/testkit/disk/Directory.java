@@ -13,9 +13,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names of the files: as processes see them, as they are on the platter, and the steps between.
- * A crash keeps the first so many of those steps, as a journaling file system does, or, when the
- * disk is told to be nastier than those, any of them.
+ * Tracks the visible file names, the durable ones and the unsynced changes between them. A power
+ * loss keeps a prefix of those changes, as a journaling file system does, or optionally any subset.
  */
 final class Directory {
     private final TreeMap<String, StoredFile> seen = new TreeMap<>();
@@ -30,7 +29,7 @@ final class Directory {
         return seen.values();
     }
 
-    /** Those that a crash may bring back, too. */
+    /** Returns all files, including deleted ones that a power loss may restore. */
     Set<StoredFile> allFiles() {
         Set<StoredFile> all = new LinkedHashSet<>(seen.values());
         all.addAll(durable.values());
@@ -96,7 +95,8 @@ final class Directory {
     }
 
     /**
-     * The name gets the file, or none when it is null, and the old name, if there is one, loses it.
+     * Binds a name to a file, or deletes it if the file is null. A rename also unbinds the old
+     * name.
      */
     private record Step(String name, @Nullable StoredFile file, @Nullable String oldName) {
         void takeIn(TreeMap<String, StoredFile> names) {

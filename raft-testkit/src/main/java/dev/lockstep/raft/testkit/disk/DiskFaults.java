@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What goes wrong with a disk, and how slow it is. */
+/** Controls the failures and latency of a {@link SimulatedDisk}. This class is not thread-safe. */
 public final class DiskFaults {
     private static final long NEVER = Long.MAX_VALUE;
 
@@ -40,56 +40,54 @@ public final class DiskFaults {
         latency = now;
     }
 
-    /**
-     * Lets every sync of the files fail that the predicate names; the directory's name is empty.
-     */
+    /** Fails every sync of a file whose name matches. The directory's name is the empty string. */
     public void failSyncs(Predicate<String> files) {
         failingSyncs = files;
     }
 
-    /** Lets the next sync fail. */
+    /** Fails the next sync. */
     public void failNextSync() {
         failNextSync = true;
     }
 
-    /** Lets the next read fail. */
+    /** Fails the next read. */
     public void failNextRead() {
         failNextRead = true;
     }
 
-    /** Lets the next operation take so much longer. */
+    /** Adds a delay to the next operation. */
     public void hang(long nanos) {
         hangNanos = nanos;
     }
 
-    /** How many operations have failed so far because they were told to. */
+    /** Returns the number of sync and read failures injected so far. */
     public long injected() {
         return injected;
     }
 
     /**
-     * Kills the process in one of its next operations, before, after or in the middle of it, by a
-     * {@link SimulatedCrash}.
+     * Schedules a {@link SimulatedCrash} before, during or after a future operation.
      *
-     * @param operations 1 is the next one
-     * @param action runs at that moment, before the crash is thrown, so that nothing else of that
-     *     life runs
+     * @param operations the operation to crash in; 1 is the next
+     * @param action runs just before the crash is thrown, so that it can stop the rest of the
+     *     process
      */
     public void crashAfter(long operations, Runnable action) {
         crashAt = this.operations + operations;
         onCrash = action;
     }
 
-    /** How many operations there were so far, in all lives. */
+    /** Returns the number of operations so far, across all restarts. */
     public long operations() {
         return operations;
     }
 
+    /** Returns the number of operations of one kind so far. */
     public long count(DiskOperation operation) {
         return counts.getOrDefault(operation, 0L);
     }
 
-    /** Whether this operation is the one to crash in, and has yet to be done or begun. */
+    /** Accounts for an operation, and returns whether the process must crash during or after it. */
     boolean before(DiskOperation operation, String file) {
         String dead = death;
         if (dead != null) {
@@ -118,7 +116,7 @@ public final class DiskFaults {
         }
     }
 
-    /** How many syncs have failed so far. */
+    /** Returns the number of failed syncs so far. */
     public long failedSyncs() {
         return failedSyncs;
     }
@@ -144,7 +142,7 @@ public final class DiskFaults {
         return fails;
     }
 
-    /** What is refused so must stop nobody. */
+    /** Counted apart from injected errors, because a full disk must not halt a replica. */
     void full() {
         refused++;
         time.recent().note(() -> "disk " + disk + " is full");
@@ -155,12 +153,12 @@ public final class DiskFaults {
         time.recent().note(() -> "disk " + disk + " is read-only");
     }
 
-    /** How many operations were refused so far for want of room. */
+    /** Returns the number of operations rejected because the disk was full or read-only. */
     public long refused() {
         return refused;
     }
 
-    /** Nothing goes wrong from now on. */
+    /** Cancels all pending failures, hangs and crashes. The latency is unchanged. */
     public void clear() {
         failNextSync = false;
         failNextRead = false;

@@ -3,25 +3,24 @@ package dev.lockstep.raft.testkit.disk;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 
 /**
- * How long a disk takes, in nanoseconds; {@linkplain
- * dev.lockstep.raft.testkit.sim.VirtualTime#spend spent} by the loop that calls.
+ * Describes a disk's latency, which is {@linkplain dev.lockstep.raft.testkit.sim.VirtualTime#spend
+ * charged} to the calling loop.
  *
- * @param callNanos the most for a call that touches memory only: a read from the cache, a write
- *     before its sync
- * @param minSyncNanos the least for a sync
- * @param maxSyncNanos the most for a sync, when the disk isn't stuck
- * @param stuckChance how often a sync takes {@code stuckNanos} instead
- * @param stuckNanos how long a disk is stuck at times
+ * @param callNanos the maximum duration of an operation other than a sync
+ * @param minSyncNanos the minimum duration of a sync
+ * @param maxSyncNanos the maximum duration of a sync that does not stall
+ * @param stuckChance the probability that a sync stalls
+ * @param stuckNanos the duration of a stalled sync
  */
 public record DiskLatency(
         long callNanos, long minSyncNanos, long maxSyncNanos, double stuckChance, long stuckNanos) {
-    /** A disk that takes no time, for tests of nothing but what is durable. */
+    /** No latency, for tests that check only durability. */
     public static final DiskLatency NONE = new DiskLatency(0, 0, 0, 0, 0);
 
-    /** A good local disk. */
+    /** The latency of a fast local disk. */
     public static final DiskLatency FAST = new DiskLatency(2_000, 100_000, 400_000, 0, 0);
 
-    /** Whether an operation that takes so long is one of those. */
+    /** Returns whether an operation of this duration counts as stalled. */
     boolean isStuck(long nanos) {
         return stuckChance > 0 && nanos >= stuckNanos;
     }

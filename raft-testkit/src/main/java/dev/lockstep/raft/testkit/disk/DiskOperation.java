@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.disk;
 
-/** What a process asks of its disk. */
+/** Identifies a kind of disk operation. */
 public enum DiskOperation {
     LIST,
     CREATE,

@@ -7,7 +7,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 
-/** A {@link SimulatedDisk} as one process sees it, for as long as it lives. */
+/** One process's view of a {@link SimulatedDisk}, valid until the process ends. */
 final class MountedDisk implements Disk {
     private final SimulatedDisk disk;
     private final Directory directory;
@@ -50,7 +50,7 @@ final class MountedDisk implements Disk {
     @Override
     public File open(String file) throws IOException {
         disk.before(DiskOperation.OPEN, file, life);
-        disk.checkWritable(file); // as the system does where a file is opened to be written
+        disk.checkWritable(file); // opening for writing fails on a read-only file system
         return new OpenFile(disk, file, directory.existing(file), life);
     }
 

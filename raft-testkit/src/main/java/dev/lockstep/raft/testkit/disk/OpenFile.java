@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.util.Arrays;
 
-/** A file that one life of a process has opened. */
+/** A file handle that belongs to one process. */
 final class OpenFile implements Disk.File {
     private final SimulatedDisk disk;
     private final String name;
@@ -50,22 +50,22 @@ final class OpenFile implements Disk.File {
         source.get(bytes);
         long grows = Math.max(0, position + bytes.length - stored.size());
         if (grows > 0 && grows > disk.freeBytes()) {
-            // The kernel writes what still fits before it says so.
+            // The kernel writes the part that fits before it reports the error.
             int fits = (int) Math.max(0, bytes.length - grows);
             stored.write(Arrays.copyOf(bytes, fits), position);
             disk.faults().full();
             throw new DiskFullException("No space left on device: " + name);
         }
         if (disk.copiesOnWrite() && disk.freeBytes() <= 0) {
-            // What was written before is written to a new place, which there isn't.
+            // On a copy-on-write file system an overwrite needs free space too.
             int fits = disk.random().nextInt(bytes.length / Sectors.BYTES + 1) * Sectors.BYTES;
             stored.write(Arrays.copyOf(bytes, fits), position);
             disk.faults().full();
             throw new DiskFullException("No space left on device: " + name);
         }
         if (crashes) {
-            // The process may be gone in the middle of a write, but not of a sector: the kernel
-            // looks for signals between pages.
+            // A process can die during a write but not within a sector: the kernel checks for
+            // signals between pages.
             boolean all = disk.random().chance(0.3);
             int kept = all ? bytes.length : disk.random().nextInt(bytes.length + 1);
             int inSector = (int) ((position + kept) % Sectors.BYTES);

@@ -4,17 +4,14 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The content of a file, in sectors that are never changed, only replaced; so a copy of it is
- * cheap.
- */
+/** A file's contents as immutable sectors, which makes copies cheap. */
 final class Sectors {
-    /** What a disk writes as one: all of it or nothing. */
+    /** The unit that a disk writes atomically. */
     static final int BYTES = 512;
 
     private static final byte[] ZEROS = new byte[BYTES];
 
-    /** Null and beyond the end: zeros. */
+    /** Null elements and sectors past the end read as zeros. */
     private byte[] @Nullable [] written = new byte[16][];
 
     private long size;
@@ -23,7 +20,7 @@ final class Sectors {
         return size;
     }
 
-    /** Changes the size; what is cut off reads as zeros if the file grows again. */
+    /** Changes the size. Truncated bytes read as zeros if the file grows again. */
     void resize(long newSize) {
         if (newSize < size) {
             int kept = (int) ((newSize + BYTES - 1) / BYTES);
@@ -43,7 +40,7 @@ final class Sectors {
         return content == null ? ZEROS : content;
     }
 
-    /** Replaces a sector; the bytes belong to this file from now on, and its size stays. */
+    /** Replaces a sector without changing the size, and takes ownership of the array. */
     void put(int sector, byte[] bytes) {
         if (sector >= written.length) {
             written = Arrays.copyOf(written, Math.max(sector + 1, 2 * written.length));
@@ -51,7 +48,7 @@ final class Sectors {
         written[sector] = bytes;
     }
 
-    /** Reads what is there; returns the number of bytes. */
+    /** Reads up to the end of the file and returns the number of bytes read. */
     int read(ByteBuffer target, long position) {
         int total = (int) Math.max(0, Math.min(target.remaining(), size - position));
         int done = 0;
@@ -65,7 +62,7 @@ final class Sectors {
         return total;
     }
 
-    /** Writes, and grows if need be. */
+    /** Writes, extending the file if necessary. */
     void write(byte[] source, long position) {
         size = Math.max(size, position + source.length);
         int done = 0;
@@ -88,13 +85,13 @@ final class Sectors {
         return content;
     }
 
-    /** Makes this equal to the other one. */
-    void become(Sectors other) {
+    /** Replaces the contents with a copy of the other file's. */
+    void copyFrom(Sectors other) {
         written = other.written.clone();
         size = other.size;
     }
 
-    /** How much room it takes on the disk. */
+    /** Returns the size rounded up to whole sectors. */
     long allocatedBytes() {
         return (size + BYTES - 1) / BYTES * BYTES;
     }

@@ -11,9 +11,10 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one simulated machine. It outlives the processes: each of them works on it between
- * {@link #mount} and the end that {@link #kill} or {@link #losePower} puts to its life, after which
- * whatever it calls is a {@link SimulatedCrash}.
+ * Simulates one machine's disk, which survives restarts. A process uses it from {@link #mount}
+ * until {@link #kill} or {@link #losePower}; after that its I/O throws {@link SimulatedCrash}.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class SimulatedDisk {
     private static final int DAMAGE_TRIES = 20;
@@ -37,41 +38,35 @@ public final class SimulatedDisk {
         this.faults = new DiskFaults(time, random, name);
     }
 
-    /** What goes wrong with it. */
+    /** Returns the controls for failures and latency. */
     public DiskFaults faults() {
         return faults;
     }
 
-    /** Refuses to grow beyond that. */
+    /** Sets the capacity. Writes that would grow the files beyond it fail. */
     public void setCapacity(long bytes) {
         capacityBytes = bytes;
     }
 
-    /**
-     * Whether a full disk refuses to write again what was written before, too, as those do that
-     * write nothing in place.
-     */
+    /** Sets whether a full disk also rejects overwrites, as a copy-on-write file system does. */
     public void copyOnWrite(boolean now) {
         copiesOnWrite = now;
     }
 
-    /** Refuses to change anything, while what was written before can be synced. */
+    /** Sets whether the disk rejects all changes. Earlier writes can still be synced. */
     public void setReadOnly(boolean now) {
         readOnly = now;
     }
 
     /**
-     * Whether a crash keeps names in the order in which they were changed (the default), or any of
-     * the changes.
+     * Sets whether a power loss keeps a prefix of the unsynced directory changes (the default) or
+     * any subset of them.
      */
     public void keepNamesInOrder(boolean inOrder) {
         namesKeptInOrder = inOrder;
     }
 
-    /**
-     * Begins the life of another process, with nothing locked: the disk, as this process may use
-     * it.
-     */
+    /** Returns an unlocked view of the disk for a new process and invalidates earlier views. */
     public Disk mount() {
         life++;
         locked = false;
@@ -79,12 +74,14 @@ public final class SimulatedDisk {
         return new MountedDisk(this, directory, life);
     }
 
-    /** Ends the process that uses the disk as SIGKILL does: what it wrote stays, synced or not. */
+    /** Simulates SIGKILL of the process that uses the disk. Its writes remain, synced or not. */
     public void kill() {
         faults.die("killed");
     }
 
-    /** Ends the process and the machine: of what wasn't synced, only some is there afterwards. */
+    /**
+     * Simulates a power loss, which ends the process and keeps a random part of the unsynced data.
+     */
     public void losePower() {
         kill();
         if (!isClean()) {
@@ -96,7 +93,7 @@ public final class SimulatedDisk {
         directory.losePower(random, namesKeptInOrder);
     }
 
-    /** Replaces the disk by an empty one. */
+    /** Ends the process and erases the disk. */
     public void wipe() {
         kill();
         for (String file : directory.names()) {
@@ -109,28 +106,31 @@ public final class SimulatedDisk {
         directory.sync();
     }
 
-    /** Flips bits of one byte, as rot does; nothing notices. */
+    /**
+     * Silently corrupts one byte by XOR with the mask.
+     *
+     * @throws IOException if the file does not exist
+     */
     public void rot(String file, long position, int mask) throws IOException {
         directory.existing(file).flip(position, mask);
     }
 
     /**
-     * Puts a copy of one written block over another one of the same file, as a disk does whose head
-     * misses the track.
+     * Simulates a misdirected write by copying one random block over another in the same file.
      *
-     * @return which file; null when there is none
+     * @return the file's name, or {@code null} if no suitable file was found
      */
     public @Nullable String misplaceAnywhere(SeededRandom dice) {
         return damageAnywhere(dice, StoredFile::misplace);
     }
 
     /**
-     * Flips bits of one byte of something that was written there, in one of the files.
+     * Flips one bit in a written sector of a random file.
      *
-     * @return which file; null when there is none
+     * @return the file's name, or {@code null} if no suitable file was found
      */
     public @Nullable String rotAnywhere(SeededRandom dice) {
-        return damageAnywhere(dice, StoredFile::rot);
+        return damageAnywhere(dice, StoredFile::flipRandomBit);
     }
 
     private @Nullable String damageAnywhere(
@@ -140,7 +140,7 @@ public final class SimulatedDisk {
             String file = dice.pick(names);
             try {
                 if (how.test(directory.existing(file), dice)) {
-                    time.recent().note(() -> this + ": damage in " + file);
+                    time.recent().note(() -> this + ": corrupted " + file);
                     return file;
                 }
             } catch (IOException e) {
@@ -150,7 +150,7 @@ public final class SimulatedDisk {
         return null;
     }
 
-    /** Whether a power loss now would lose nothing. */
+    /** Returns whether all data and directory changes are synced. */
     public boolean isClean() {
         for (StoredFile file : directory.files()) {
             if (!file.isClean()) {
@@ -160,7 +160,7 @@ public final class SimulatedDisk {
         return directory.isClean();
     }
 
-    /** The bytes that all files take. */
+    /** Returns the space allocated to all files. */
     public long usedBytes() {
         long used = 0;
         for (StoredFile file : directory.files()) {
@@ -174,15 +174,15 @@ public final class SimulatedDisk {
         return "sim:" + name;
     }
 
-    /** As {@link DiskFaults#before}, for a process of that life. */
+    /** Calls {@link DiskFaults#before} after checking that the caller's mount is current. */
     boolean before(DiskOperation operation, String file, int inLife) {
         if (inLife != life) {
-            throw new SimulatedCrash("disk " + name + ", an earlier life");
+            throw new SimulatedCrash("disk " + name + ", used by a process that has ended");
         }
         return faults.before(operation, file);
     }
 
-    /** Whether it was free; a lock ends with the life that took it. */
+    /** Takes the lock and returns whether it was free. The next mount releases it. */
     boolean takeLock() {
         boolean free = !locked;
         locked = true;

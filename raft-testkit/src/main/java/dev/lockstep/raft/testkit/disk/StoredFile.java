@@ -9,12 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A file without its name: what processes see of it, what is on the platter, and what may or may
- * not have got there yet.
+ * An inode: the visible contents, the durable contents and the unsynced writes.
  *
- * <p>Every write leaves the new content of each sector that it touches as a possible one. A crash
- * keeps, for each sector by itself, what is durable or one of the contents written since the last
- * sync; and as the size, the durable one or one that the file had since.
+ * <p>A power loss keeps, independently for each sector, either its durable contents or any version
+ * written since the last sync. The size likewise becomes the durable size or any later one.
  */
 final class StoredFile {
     private static final int SECTORS_OF_BLOCK = 8;
@@ -22,7 +20,7 @@ final class StoredFile {
     private final Sectors seen = new Sectors();
     private final Sectors durable = new Sectors();
 
-    /** Which sectors were written since the last sync, in that order, and with what. */
+    /** The sectors written since the last sync, in order; the list below holds their contents. */
     private int[] unsyncedSectors = new int[16];
 
     private final List<byte[]> unsyncedContents = new ArrayList<>();
@@ -63,7 +61,7 @@ final class StoredFile {
         unsyncedContents.add(seen.get(sector));
     }
 
-    /** By sector, what was written there, the newest last. */
+    /** Returns the unsynced versions of each sector, oldest first. */
     private Map<Integer, List<byte[]>> unsynced() {
         Map<Integer, List<byte[]>> contents = new TreeMap<>();
         for (int i = 0; i < unsyncedContents.size(); i++) {
@@ -83,8 +81,8 @@ final class StoredFile {
     }
 
     /**
-     * A sync that failed, as Linux does it: some sectors were written; the others are taken for
-     * clean, so that a later sync would not write them, and readers may still see them, or not.
+     * Fails a sync as Linux does: some sectors are written, and the rest are marked clean, so that
+     * a later sync skips them. Readers may or may not still see the unwritten data.
      */
     void failSync(SeededRandom random) {
         boolean sizeKept = random.nextBoolean();
@@ -102,9 +100,9 @@ final class StoredFile {
         forgetUnsynced();
     }
 
-    /** Power is lost: keeps any of what was not synced, and nothing else remains. */
+    /** Keeps a random part of the unsynced data and discards the rest. */
     void losePower(SeededRandom random) {
-        // Drawn per file, so that among the many outcomes all-kept and all-lost are frequent ones.
+        // Drawn per file, so that keeping everything and losing everything are both frequent.
         double keep = random.pick(List.of(0.0, 1.0, 0.5, random.nextDouble()));
         long size = durable.size();
         if (!unsyncedSizes.isEmpty() && random.chance(keep)) {
@@ -123,11 +121,11 @@ final class StoredFile {
                             }
                         });
         resizeDurable(size);
-        seen.become(durable);
+        seen.copyFrom(durable);
         forgetUnsynced();
     }
 
-    /** Damages what is durable and what is seen, without a trace. */
+    /** Silently corrupts both the durable and the visible contents. */
     void flip(long position, int mask) {
         int sector = (int) (position / Sectors.BYTES);
         for (Sectors content : List.of(seen, durable)) {
@@ -137,8 +135,8 @@ final class StoredFile {
         }
     }
 
-    /** Damages one byte of a sector that isn't all zeros; false when chance found none. */
-    boolean rot(SeededRandom dice) {
+    /** Flips a bit in a random sector; returns false if the chosen sector is all zeros. */
+    boolean flipRandomBit(SeededRandom dice) {
         int sector = writtenSector(dice);
         if (sector < 0) {
             return false;
@@ -149,7 +147,7 @@ final class StoredFile {
         return true;
     }
 
-    /** Copies what was written in one block over another; false when chance found no two. */
+    /** Copies one random block over another; returns false if the chosen blocks are unsuitable. */
     boolean misplace(SeededRandom dice) {
         int from = writtenSector(dice) / SECTORS_OF_BLOCK * SECTORS_OF_BLOCK;
         int to = writtenSector(dice) / SECTORS_OF_BLOCK * SECTORS_OF_BLOCK;
@@ -164,7 +162,7 @@ final class StoredFile {
         return true;
     }
 
-    /** Any that isn't all zeros; -1 when chance found none. */
+    /** Picks a random sector; returns -1 if it is all zeros or the file is empty. */
     private int writtenSector(SeededRandom dice) {
         long sectors = (seen.size() + Sectors.BYTES - 1) / Sectors.BYTES;
         if (sectors == 0) {
@@ -183,7 +181,7 @@ final class StoredFile {
         return unsyncedContents.isEmpty() && unsyncedSizes.isEmpty();
     }
 
-    /** A sector that was kept beyond the end is lost with the size that it needed. */
+    /** Sets the durable size, discarding sectors that survived past it. */
     private void resizeDurable(long size) {
         durable.resize(seen.size());
         durable.resize(size);

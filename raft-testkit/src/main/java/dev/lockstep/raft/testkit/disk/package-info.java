@@ -1,4 +1,7 @@
-/** A simulated disk, which loses what was not synced, and fails when it is told to. */
+/**
+ * Provides a simulated disk that loses unsynced data and fails on demand. It is confined to the
+ * simulation's thread.
+ */
 @NullMarked
 package dev.lockstep.raft.testkit.disk;
 

@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.net;
 
 import dev.lockstep.raft.model.NodeId;
 
-/** One direction between two hosts. */
+/** Identifies one direction between two hosts. */
 public record Link(NodeId from, NodeId to) {
     Link back() {
         return new Link(to, from);

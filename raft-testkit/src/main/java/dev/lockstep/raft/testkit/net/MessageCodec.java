@@ -3,14 +3,15 @@ package dev.lockstep.raft.testkit.net;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 
-/**
- * What a message goes through between two hosts: nothing, or the production codec there and back.
- */
+/** Transforms messages in transit, typically by a round trip through the production codec. */
 @FunctionalInterface
 public interface MessageCodec {
-    /** Hands over the very object that was sent; records can't be changed by either side. */
+    /** Delivers the sent object itself, which is safe because messages are immutable. */
     MessageCodec BY_REFERENCE = (envelope, to) -> envelope;
 
-    /** Encodes as the sender does and decodes as that host does; the result must say the same. */
+    /**
+     * Encodes a message as its sender would and decodes it as host {@code to} would. The result
+     * must equal the input.
+     */
     Envelope roundTrip(Envelope envelope, NodeId to);
 }

@@ -3,21 +3,21 @@ package dev.lockstep.raft.testkit.net;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 
 /**
- * How bad a network is. Times in nanoseconds, chances from 0 to 1 for each message.
+ * Describes a network's latency and faults. Probabilities range from 0 to 1 and apply to each
+ * message.
  *
- * @param minLatencyNanos the least that a message takes
- * @param maxLatencyNanos the most that it takes when nothing is wrong
- * @param dropChance it never arrives
- * @param duplicateChance it arrives twice
- * @param reorderChance it takes up to {@code maxReorderNanos} longer and may be overtaken;
- *     otherwise messages between two hosts arrive in order
- * @param maxReorderNanos how late such a message may be
- * @param outlivesConnections whether a message may still arrive when the connection that it was
- *     sent on has broken, or even when sender and receiver have been restarted since. No TCP does
- *     that; Raft must bear it
- * @param trimChance of the entries that an append brings, only some or none arrive, as if its
- *     sender made smaller batches: another version may, and what one message proves must not rest
- *     on how this one fills them
+ * @param minLatencyNanos the minimum latency
+ * @param maxLatencyNanos the maximum latency in the absence of faults
+ * @param dropChance the probability that a message is lost
+ * @param duplicateChance the probability that a message arrives twice
+ * @param reorderChance the probability that a message is delayed and may be overtaken; other
+ *     messages on the same link and lane arrive in order
+ * @param maxReorderNanos the maximum extra delay of a reordered message
+ * @param outlivesConnections whether a message may arrive after its connection has closed, even
+ *     across restarts; TCP never does this, but Raft must tolerate it
+ * @param trimChance the probability that an append arrives with only a prefix of its entries,
+ *     possibly empty; another version may batch differently, so correctness must not depend on
+ *     batch sizes
  */
 public record NetworkFaults(
         long minLatencyNanos,
@@ -28,7 +28,7 @@ public record NetworkFaults(
         long maxReorderNanos,
         boolean outlivesConnections,
         double trimChance) {
-    /** A good local network. */
+    /** A local network without faults. */
     public static final NetworkFaults NONE =
             new NetworkFaults(50_000, 500_000, 0, 0, 0, 1, false, 0);
 

@@ -1,4 +1,4 @@
 package dev.lockstep.raft.testkit.net;
 
-/** What happened to the messages of a run so far. */
+/** Holds a simulated network's message and connection counts. */
 public record NetworkFigures(long sent, long dropped, long duplicated, long connections) {}

@@ -18,9 +18,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between the simulated hosts. Two hosts have one connection at most. A cut in one or
- * both directions is not seen at once: messages vanish, until the keepalive of one side gives the
- * connection up; then it is dialled again and again, until both directions work.
+ * Simulates the network between hosts, with at most one connection per pair. Hosts do not notice a
+ * cut link immediately: messages are dropped until a keepalive timeout closes the connection.
+ * Reconnection is then retried until both directions work.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class SimulatedNetwork {
     private static final long MILLI = 1_000_000;
@@ -28,7 +30,10 @@ public final class SimulatedNetwork {
     private static final long MAX_REDIAL_NANOS = 300 * MILLI;
     private static final long MAX_RESET_NANOS = 2 * MILLI;
 
-    /** Messages on their way to one host; few, but of control, so that sends are refused. */
+    /**
+     * Limits on messages in flight per link and lane. The non-control limit is low to exercise
+     * backpressure.
+     */
     private static final int MAX_CONTROL = 4096;
 
     private static final int MAX_OTHERS = 32;
@@ -53,31 +58,31 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * The transport of one life of a host.
+     * Creates the transport for one process of a host.
      *
-     * @param lendsLoop whether it lends the host the loop on which messages arrive, as the
-     *     production transport lends its I/O thread; otherwise they arrive on a loop that the host
-     *     doesn't know, as if from a foreign thread
+     * @param lendsLoop whether the host shares the loop that receives messages, as it shares the
+     *     production transport's I/O thread; otherwise messages arrive as if from another thread
      */
     public SimulatedTransport transport(NodeId node, SimulatedProcess process, boolean lendsLoop) {
         return new SimulatedTransport(this, node, process, lendsLoop);
     }
 
+    /** Sets the latency and fault probabilities of all links. */
     public void setFaults(NetworkFaults now) {
         faults = now;
     }
 
-    /** Duplicates only what the predicate names. */
+    /** Restricts duplication to messages that match the predicate. */
     public void repeatOnly(Predicate<Message> messages) {
         mayRepeat = messages;
     }
 
-    /** Shows every message that is sent and isn't lost at once. */
+    /** Sets the observer of all sent messages that are not dropped immediately. */
     public void watch(Consumer<Envelope> watcher) {
         watch = watcher;
     }
 
-    /** Lets everything vanish that goes this way, until it is mended as often as it was cut. */
+    /** Drops all messages in one direction. Cuts nest: each needs its own call to {@link #mend}. */
     public void cut(NodeId from, NodeId to) {
         Link link = new Link(from, to);
         wire(link).cuts++;
@@ -92,6 +97,7 @@ public final class SimulatedNetwork {
                 });
     }
 
+    /** Undoes one {@link #cut} in the given direction. */
     public void mend(NodeId from, NodeId to) {
         Wire wire = wire(new Link(from, to));
         wire.cuts = Math.max(0, wire.cuts - 1);
@@ -108,13 +114,15 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * Breaks the connection between the two, as a router that was restarted does; it is dialled
-     * again.
+     * Resets the connection between two hosts, which then reconnect.
+     *
+     * @param why the reason to record in the recent events
      */
     public void disconnect(NodeId a, NodeId b, String why) {
         SimulatedTransport left = started.get(a);
         SimulatedTransport right = started.get(b);
-        time.recent().note(() -> "network: connection of " + a + " and " + b + " ends, " + why);
+        time.recent()
+                .note(() -> "network: connection between " + a + " and " + b + " closed: " + why);
         if (left != null) {
             left.disconnected(b);
         }
@@ -126,16 +134,15 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Makes a link slower; 0 makes it normal. */
+    /** Sets a link's extra latency; 0 restores normal speed. */
     public void slow(NodeId from, NodeId to, long extraNanos) {
         wire(new Link(from, to)).slownessNanos = extraNanos;
     }
 
     /**
-     * Lets nothing of what is sent from now on arrive before that time has passed; none is lost.
+     * Holds back messages sent from now on until the given time has passed, without dropping them.
      *
-     * @param from lanes before that one aren't held up: what waits for a slow socket is overtaken
-     *     by what is more urgent
+     * @param from the first lane to hold back; more urgent lanes overtake it, as on a slow socket
      */
     public void clog(NodeId sender, NodeId to, Lane from, long nanos) {
         Link link = new Link(sender, to);
@@ -147,7 +154,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    /** Mends every cut, clogged and slow link; the chances of {@link #setFaults} stay. */
+    /** Heals every cut, clogged and slow link. The probabilities from {@link #setFaults} remain. */
     public void mendAll() {
         for (Wire wire : wires.values()) {
             wire.cuts = 0;
@@ -156,7 +163,7 @@ public final class SimulatedNetwork {
                 wire.of(lane).cloggedUntilNanos = 0;
             }
         }
-        time.recent().note(() -> "network: all links mended");
+        time.recent().note(() -> "network: all links healed");
     }
 
     public NetworkFigures figures() {
@@ -173,8 +180,8 @@ public final class SimulatedNetwork {
     }
 
     /**
-     * The transport was closed, or its process died, which resets its connections unless the reset
-     * gets lost.
+     * Resets the connections of a closed or crashed transport. Across a cut link the peer notices
+     * only at its keepalive timeout.
      */
     void ended(SimulatedTransport transport) {
         if (started.get(transport.node()) != transport) {
@@ -188,7 +195,7 @@ public final class SimulatedNetwork {
         }
     }
 
-    boolean hasRoom(Wire wire, Message message) {
+    boolean hasCapacity(Wire wire, Message message) {
         Lane lane = Lane.of(message);
         if (wire.of(lane).inFlight < (lane == Lane.CONTROL ? MAX_CONTROL : MAX_OTHERS)) {
             return true;
@@ -223,7 +230,7 @@ public final class SimulatedNetwork {
             @Nullable SimulatedTransport target,
             Wire wire,
             Envelope envelope) {
-        Wire.OfLane lane = wire.of(Lane.of(envelope.message()));
+        Wire.LaneState lane = wire.of(Lane.of(envelope.message()));
         long arrival =
                 Math.max(time.now(), lane.cloggedUntilNanos)
                         + faults.latencyNanos(random)

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** One host's end of the {@link SimulatedNetwork}, for one life of its process. */
+/** Connects one process of a host to a {@link SimulatedNetwork}. This class is not thread-safe. */
 public final class SimulatedTransport implements Transport {
     private final SimulatedNetwork network;
     private final NodeId node;
@@ -27,14 +27,14 @@ public final class SimulatedTransport implements Transport {
     private final SimulatedLoop loop;
     private final boolean lendsLoop;
 
-    /** Whose other end is there, as the network knows it. */
+    /** The connected peers, as the network sees them. */
     private final Map<NodeId, SimulatedTransport> connected = new TreeMap<>();
 
     /**
-     * Whom the host was told to be connected to; behind {@link #connected} by what waits in the
-     * loop.
+     * The connected peers, as the host sees them; lags {@link #connected} by the queued
+     * notifications.
      */
-    private final Set<NodeId> told = new HashSet<>();
+    private final Set<NodeId> announced = new HashSet<>();
 
     private final Map<NodeId, Wire> wires = new HashMap<>();
     private final List<Queued> outbox = new ArrayList<>();
@@ -66,7 +66,7 @@ public final class SimulatedTransport implements Transport {
 
     @Override
     public boolean send(NodeId to, Envelope envelope) {
-        if (!told.contains(to) || !network.hasRoom(wire(to), envelope.message())) {
+        if (!announced.contains(to) || !network.hasCapacity(wire(to), envelope.message())) {
             return false;
         }
         outbox.add(new Queued(wire(to), envelope));
@@ -106,7 +106,7 @@ public final class SimulatedTransport implements Transport {
         return connected.get(other.node) == other;
     }
 
-    /** The handshake, as far as this side has a say; a refusal is told to both sides. */
+    /** Performs this side's handshake check. A rejection is reported to both sides. */
     boolean accepts(SimulatedTransport other) {
         HostIdentity mine = identity;
         HostIdentity theirs = other.identity;
@@ -117,11 +117,11 @@ public final class SimulatedTransport implements Transport {
                 new Fault(
                         Fault.Code.WRONG_PEER,
                         mine.node()
-                                + " is of cluster "
+                                + " belongs to cluster "
                                 + mine.cluster()
-                                + ", "
+                                + ", but "
                                 + theirs.node()
-                                + " of "
+                                + " belongs to "
                                 + theirs.cluster());
         call(to -> to.refused(theirs.node(), fault));
         other.call(to -> to.refused(mine.node(), fault));
@@ -129,12 +129,12 @@ public final class SimulatedTransport implements Transport {
     }
 
     void connected(SimulatedTransport other) {
-        // The other end may have been restarted before its first life was missed.
+        // The peer may have restarted before the loss of its old connection was noticed.
         disconnected(other.node);
         connected.put(other.node, other);
         call(
                 to -> {
-                    told.add(other.node);
+                    announced.add(other.node);
                     to.connected(other.node);
                 });
     }
@@ -149,13 +149,13 @@ public final class SimulatedTransport implements Transport {
         if (connected.remove(peer) != null) {
             call(
                     to -> {
-                        told.remove(peer);
+                        announced.remove(peer);
                         to.disconnected(peer);
                     });
         }
     }
 
-    /** Envelopes that arrive while the loop is busy come as one batch, as they do from a socket. */
+    /** Delivers envelopes that arrive while the loop is busy as one batch, like a socket read. */
     void deliver(Envelope envelope) {
         inbox.add(envelope);
         if (inbox.size() == 1) {

@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.net;
 
 import dev.lockstep.raft.spi.Lane;
 
-/** What the network remembers of one direction between two hosts. */
+/** The state of one direction between two hosts. */
 final class Wire {
     final Link link;
 
@@ -10,28 +10,28 @@ final class Wire {
         this.link = link;
     }
 
-    /** How many cuts let everything vanish that is sent this way. */
+    /** The number of active cuts; messages are dropped while it is positive. */
     int cuts;
 
-    /** Added to each message's latency: a slow link. */
+    /** Extra latency for each message. */
     long slownessNanos;
 
-    private final OfLane control = new OfLane();
-    private final OfLane log = new OfLane();
-    private final OfLane snapshot = new OfLane();
+    private final LaneState control = new LaneState();
+    private final LaneState log = new LaneState();
+    private final LaneState snapshot = new LaneState();
 
     /** Messages of one lane keep their order, as in the production transport. */
-    static final class OfLane {
-        /** Nothing arrives before: what is sent until then comes all at once. */
+    static final class LaneState {
+        /** Messages are held back until this time. */
         long cloggedUntilNanos;
 
-        /** When the latest message that keeps the order arrives. */
+        /** The arrival time of the last in-order message. */
         long lastArrivalNanos;
 
         int inFlight;
     }
 
-    OfLane of(Lane lane) {
+    LaneState of(Lane lane) {
         return switch (lane) {
             case CONTROL -> control;
             case LOG -> log;

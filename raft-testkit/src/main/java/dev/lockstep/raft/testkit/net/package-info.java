@@ -1,4 +1,7 @@
-/** A simulated network: the transport of every host, and the faults between them. */
+/**
+ * Provides a simulated network, its transports and its faults. It is confined to the simulation's
+ * thread.
+ */
 @NullMarked
 package dev.lockstep.raft.testkit.net;
 

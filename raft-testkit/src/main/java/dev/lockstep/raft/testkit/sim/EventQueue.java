@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is still to happen, soonest first: a heap of four children to a node, since the queue is
- * what a simulation does most and such a heap is half as deep as a binary one.
+ * The pending events, earliest first. Queue operations dominate a simulation, so this is a 4-ary
+ * heap, which is half as deep as a binary one.
  */
 final class EventQueue {
     private static final int CHILDREN = 4;
@@ -13,20 +13,16 @@ final class EventQueue {
     private Event[] heap = new Event[256];
     private int size;
 
-    /** One thing that is to happen. */
     static final class Event {
         final long atNanos;
 
-        /** Which of two at the same time comes first. */
+        /** Breaks ties between simultaneous events; unique to each event. */
         private final long rank;
 
         final String kind;
         final int owner;
         final Runnable task;
 
-        /**
-         * @param rank different from that of every other event
-         */
         Event(long atNanos, long rank, String kind, int owner, Runnable task) {
             this.atNanos = atNanos;
             this.rank = rank;
@@ -40,7 +36,7 @@ final class EventQueue {
         }
     }
 
-    /** The soonest, which stays; null when there is none. */
+    /** Returns the earliest event, or null if there is none. */
     @Nullable Event peek() {
         return size == 0 ? null : heap[0];
     }
@@ -61,7 +57,7 @@ final class EventQueue {
         heap[at] = event;
     }
 
-    /** Takes the soonest; null when there is none. */
+    /** Removes and returns the earliest event, or null if there is none. */
     @Nullable Event poll() {
         if (size == 0) {
             return null;
@@ -85,7 +81,7 @@ final class EventQueue {
             at = least;
             child = CHILDREN * at + 1;
         }
-        // The places from size on keep what they had: it is overwritten, or garbage with the run.
+        // Unused slots are not cleared: they are overwritten or collected with the run.
         heap[at] = last;
         return first;
     }

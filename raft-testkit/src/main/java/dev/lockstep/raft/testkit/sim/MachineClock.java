@@ -3,8 +3,8 @@ package dev.lockstep.raft.testkit.sim;
 import dev.lockstep.raft.spi.Clock;
 
 /**
- * The clocks of one machine: its monotonic one starts anywhere and runs a little too fast or too
- * slow; its wall clock is wrong too, and may jump.
+ * Simulates one machine's clocks. The monotonic clock has an arbitrary origin and may drift; the
+ * wall clock may also be skewed and jump. This class is not thread-safe.
  */
 public final class MachineClock implements Clock {
     private static final long PARTS = 1_000_000;
@@ -17,8 +17,10 @@ public final class MachineClock implements Clock {
     private long wallSkewMillis;
 
     /**
-     * @param originNanos what the monotonic clock shows at the beginning; may be negative
-     * @param driftPpm how much faster than true time it runs, in parts per million; negative when
+     * Creates a clock.
+     *
+     * @param originNanos the monotonic clock's initial reading, which may be negative
+     * @param driftPpm how much faster than virtual time it runs, in parts per million; negative if
      *     slower
      * @param wallSkewMillis how far ahead the wall clock is
      */
@@ -29,7 +31,7 @@ public final class MachineClock implements Clock {
         this.wallSkewMillis = wallSkewMillis;
     }
 
-    /** A clock without any fault. */
+    /** Returns a clock without drift or skew. */
     public static MachineClock exact(VirtualTime time) {
         return new MachineClock(time, 0, 0, 0);
     }
@@ -44,12 +46,12 @@ public final class MachineClock implements Clock {
         return EPOCH_MILLIS + wallSkewMillis + (nanoTime() - originNanos) / NANOS_PER_MILLI;
     }
 
-    /** Sets the wall clock forwards, or backwards when negative. */
+    /** Moves the wall clock forwards, or backwards if {@code millis} is negative. */
     public void jumpWall(long millis) {
         wallSkewMillis += millis;
     }
 
-    /** The first virtual time at which this monotonic clock shows at least {@code nanos}. */
+    /** Returns the first virtual time at which the monotonic clock reads at least {@code nanos}. */
     long whenShows(long nanos) {
         long local = nanos - originNanos;
         long virtual = Math.floorDiv(local, PARTS + driftPpm) * PARTS;
@@ -61,7 +63,7 @@ public final class MachineClock implements Clock {
     }
 
     private long at(long virtualNanos) {
-        // Divided first: a product of years in nanoseconds and a million doesn't fit in 64 bits.
+        // Divide first: years in nanoseconds times a million would overflow.
         return originNanos
                 + virtualNanos
                 + Math.floorDiv(virtualNanos, PARTS) * driftPpm

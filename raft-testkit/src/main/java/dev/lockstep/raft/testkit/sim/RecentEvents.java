@@ -4,8 +4,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last things that happened in a run, written out only when somebody asks, which is after a
- * failure.
+ * Keeps the last events of a run and formats them only on demand, typically after a failure. This
+ * class is not thread-safe.
  */
 public final class RecentEvents {
     private static final int LIMIT = 400;
@@ -19,7 +19,7 @@ public final class RecentEvents {
         this.time = time;
     }
 
-    /** Keeps that many from now on; called before the first. */
+    /** Sets the number of events to keep and discards those recorded so far. */
     public void keep(int events) {
         times = new long[events];
         texts = new Supplier<?>[events];
@@ -27,9 +27,9 @@ public final class RecentEvents {
     }
 
     /**
-     * Notes what happens now.
+     * Records an event at the current virtual time.
      *
-     * @param text asked once at most, maybe much later: it must speak of what can't change
+     * @param text evaluated later, if at all, so it must capture only immutable values
      */
     public void note(Supplier<String> text) {
         int at = (int) (noted++ % texts.length);
@@ -37,7 +37,7 @@ public final class RecentEvents {
         texts[at] = text;
     }
 
-    /** One line each, the oldest first. */
+    /** Returns one line per event, oldest first. */
     @Override
     public String toString() {
         StringBuilder lines = new StringBuilder();

@@ -1,19 +1,19 @@
 package dev.lockstep.raft.testkit.sim;
 
 /**
- * How long an operating system lets tasks wait. All in nanoseconds.
+ * Describes how long the simulated operating system delays tasks.
  *
- * @param maxHandOffNanos a task that is ready runs within this time
- * @param maxTimerLateNanos a timer fires within this time after its deadline
- * @param stallChance how often a task waits for up to {@code maxStallNanos} instead, as under load
- * @param maxStallNanos the longest such wait
+ * @param maxHandOffNanos the maximum normal delay before a ready task runs
+ * @param maxTimerLateNanos the maximum delay of a timer after its deadline
+ * @param stallChance the probability that a task stalls, as under load
+ * @param maxStallNanos the maximum duration of a stall
  */
 public record SchedulingDelays(
         long maxHandOffNanos, long maxTimerLateNanos, double stallChance, long maxStallNanos) {
-    /** A machine with little to do. */
+    /** The delays of a mostly idle machine. */
     public static final SchedulingDelays CALM = new SchedulingDelays(20_000, 200_000, 0, 1);
 
-    /** A machine with too much to do: now and then a thread waits for its turn. */
+    /** The delays of an overloaded machine, with occasional stalls. */
     public static final SchedulingDelays LOADED =
             new SchedulingDelays(100_000, 2_000_000, 0.002, 50_000_000);
 

@@ -4,8 +4,11 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * SplitMix64, with bounded draws of its own: those of the JDK may change from one release to the
- * next, and a seed must mean the same run on all of them.
+ * Generates reproducible random numbers with SplitMix64. It implements bounded draws itself,
+ * because the JDK's may change between releases and a seed must produce the same run on all of
+ * them.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class SeededRandom implements RandomGenerator {
     private static final long GOLDEN = 0x9e3779b97f4a7c15L;
@@ -14,15 +17,15 @@ public final class SeededRandom implements RandomGenerator {
     private final long seed;
     private long state;
 
-    /** A stream that depends on nothing but the seed. */
+    /** Creates a stream that depends only on the seed. */
     public SeededRandom(long seed) {
         this.seed = seed;
         this.state = mix(seed);
     }
 
     /**
-     * Another stream, the same for the same seed and name however much was drawn here before: so
-     * one component that draws more or less than it did leaves the luck of the others as it was.
+     * Returns a stream that depends only on this stream's seed and the name, not on earlier draws.
+     * A change in how much one component draws therefore does not affect the others.
      */
     public SeededRandom fork(String name) {
         long hash = seed;
@@ -43,13 +46,13 @@ public final class SeededRandom implements RandomGenerator {
         return (int) (nextLong() >>> 32);
     }
 
-    /** Uniform from 0 to {@code bound}, exclusive. */
+    /** Returns a uniform value from 0, inclusive, to {@code bound}, exclusive. */
     @Override
     public int nextInt(int bound) {
         if (bound <= 0) {
             throw new IllegalArgumentException("bound must be positive: " + bound);
         }
-        // The bias of the multiplication is below bound / 2^32, which no simulation can tell.
+        // The bias is below bound / 2^32, which is negligible for a simulation.
         return (int) (((nextLong() >>> 32) * bound) >>> 32);
     }
 
@@ -67,7 +70,8 @@ public final class SeededRandom implements RandomGenerator {
     }
 
     /**
-     * Uniform from {@code origin} to {@code bound}, exclusive; their distance must fit in 62 bits.
+     * Returns a uniform value from {@code origin}, inclusive, to {@code bound}, exclusive. Their
+     * difference must fit in 62 bits.
      */
     @Override
     public long nextLong(long origin, long bound) {
@@ -84,17 +88,21 @@ public final class SeededRandom implements RandomGenerator {
         return nextLong() < 0;
     }
 
-    /** True with that probability, from 0 to 1. */
+    /** Returns true with the given probability, from 0 to 1. */
     public boolean chance(double probability) {
         return nextDouble() < probability;
     }
 
-    /** As {@link #chance}, but for what never happens nothing is drawn. */
+    /** Behaves like {@link #chance}, but draws no number if the probability is 0. */
     public boolean happens(double probability) {
         return probability > 0 && chance(probability);
     }
 
-    /** One of the elements, each as likely. */
+    /**
+     * Returns a uniformly chosen element.
+     *
+     * @throws IllegalArgumentException if the list is empty
+     */
     public <T> T pick(List<T> from) {
         return from.get(nextInt(from.size()));
     }

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.testkit.sim;
 
 /**
- * Thrown where a simulated process dies in the middle of a call. It is an error, so that no handler
- * of exceptions takes it for a failure that the process lives through; whatever the code does on
- * its way out reaches nothing.
+ * Thrown when a simulated process crashes during a call. It is an {@link Error}, so that exception
+ * handlers do not treat it as recoverable. Code that runs during unwinding has no effect outside
+ * the process.
  */
 public final class SimulatedCrash extends Error {
     private static final long serialVersionUID = 1;

@@ -5,8 +5,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event loop in virtual time. Its tasks run in the order in which they were given, one at a
- * time, each after a small random delay; timers join the same queue when they are due.
+ * Runs tasks in virtual time, one at a time and in submission order, each after a small random
+ * delay. Timers join the same queue when they are due. This class is not thread-safe.
  */
 public final class SimulatedLoop implements EventLoop {
     private final SimulatedProcess process;
@@ -15,7 +15,7 @@ public final class SimulatedLoop implements EventLoop {
     private final ArrayDeque<Runnable> ready = new ArrayDeque<>();
     private final Runnable turn = this::turn;
 
-    /** What the latest task has spent: the next one, whenever it comes, waits for so long first. */
+    /** The time spent by the last task, which delays the next one. */
     private long debtNanos;
 
     private boolean turnPlanned;
@@ -57,8 +57,8 @@ public final class SimulatedLoop implements EventLoop {
     }
 
     /**
-     * Finishes what is ready, at once; called in the loop itself, only what is running still
-     * finishes.
+     * Runs the queued tasks immediately and closes the loop. If called from the loop, it discards
+     * them instead.
      */
     @Override
     public void close() {
@@ -71,9 +71,7 @@ public final class SimulatedLoop implements EventLoop {
         ready.clear();
     }
 
-    /**
-     * Plans the next turn, unless one is planned, there is nothing to do, or the process is paused.
-     */
+    /** Schedules the next task unless one is scheduled, none is ready or the process is paused. */
     void wake() {
         if (!turnPlanned && !ready.isEmpty() && !process.paused()) {
             turnPlanned = true;

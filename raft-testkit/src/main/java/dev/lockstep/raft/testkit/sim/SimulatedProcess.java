@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of one operating-system process: its event loops live and die together. A restart is
- * another process. What the processes of a machine share, its disk and clock, outlives them.
+ * Simulates an operating system process, whose event loops pause and die together. A restart
+ * creates a new process on the same disk and clock. This class is not thread-safe.
  */
 public final class SimulatedProcess implements Workers {
 
@@ -26,8 +26,10 @@ public final class SimulatedProcess implements Workers {
     private @Nullable SimulatedLoop running;
 
     /**
-     * @param name the node's, for messages
-     * @param number tells this life from every other of the simulation
+     * Creates a running process.
+     *
+     * @param name the node's name, used in messages
+     * @param number an id that is unique within the simulation
      */
     public SimulatedProcess(
             VirtualTime time,
@@ -55,7 +57,10 @@ public final class SimulatedProcess implements Workers {
         return false;
     }
 
-    /** Runs the simulation until that is done. Not to be called in an event of it. */
+    /**
+     * Runs the simulation until the future completes or the timeout passes. Must not be called from
+     * a simulation event.
+     */
     @Override
     public boolean await(CompletableFuture<?> done, Duration atMost) {
         return time.runUntil(done::isDone, atMost.toNanos());
@@ -77,7 +82,7 @@ public final class SimulatedProcess implements Workers {
         return paused;
     }
 
-    /** Ends the process as SIGKILL does: not one more task of it runs. */
+    /** Kills the process as SIGKILL does; none of its remaining tasks run. */
     public void kill() {
         if (alive) {
             alive = false;
@@ -85,16 +90,17 @@ public final class SimulatedProcess implements Workers {
         }
     }
 
-    /** Runs the action once the process has died, however it does. */
+    /** Registers an action to run when the process dies for any reason. */
     public void atDeath(Runnable action) {
         atDeath.add(action);
     }
 
-    /** Stops the process as SIGSTOP does: its clocks go on, its tasks wait. */
+    /** Suspends the process as SIGSTOP does: its tasks wait while its clocks advance. */
     public void pause() {
         paused = true;
     }
 
+    /** Resumes a paused process as SIGCONT does. */
     public void resume() {
         if (paused) {
             paused = false;
@@ -103,9 +109,10 @@ public final class SimulatedProcess implements Workers {
     }
 
     /**
-     * Runs something in this process, outside of its loops: its main thread.
+     * Runs a task outside the loops, as if on the process's main thread. An exception other than
+     * {@link SimulatedCrash} fails the simulation.
      *
-     * @return false when the process died in it, by a {@link SimulatedCrash}
+     * @return whether the process is still alive
      */
     public boolean run(Runnable task) {
         if (!alive) {
@@ -116,8 +123,7 @@ public final class SimulatedProcess implements Workers {
         } catch (SimulatedCrash crash) {
             kill();
         } catch (RuntimeException | Error error) {
-            // A dead process's errors are of no interest: it was cut off in the middle of
-            // something.
+            // Errors are expected from a process that was killed in mid-operation.
             if (alive) {
                 time.fail(new SimulationError("process " + name, error));
             }
@@ -125,12 +131,12 @@ public final class SimulatedProcess implements Workers {
         return alive;
     }
 
-    /** The simulation that it lives in. */
+    /** Returns the simulation that this process belongs to. */
     public VirtualTime time() {
         return time;
     }
 
-    /** Tells this life from every other of the simulation. */
+    /** Returns the process's id, which is unique within the simulation. */
     public int number() {
         return number;
     }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.sim;
 
-/** Something went wrong in a simulated run: a rule is broken, or a task threw. */
+/** Thrown when a simulation violates an invariant or one of its tasks throws. */
 public final class SimulationError extends AssertionError {
     private static final long serialVersionUID = 1;
 

@@ -4,20 +4,20 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What happened at least once in a run, of what should happen in some runs. A condition that no run
- * of many ever reached means that the checks behind it were never put to work.
+ * Counts coverage conditions, which should occur in at least some runs. If no run reaches a
+ * condition, the checks that depend on it are never exercised. This class is not thread-safe.
  */
 public final class Sometimes {
     private final TreeMap<String, Long> hits = new TreeMap<>();
 
     Sometimes() {}
 
-    /** It happened, here and now. */
+    /** Records one occurrence of a condition. */
     public void hit(String condition) {
         hits.merge(condition, 1L, Long::sum);
     }
 
-    /** How often each condition was hit. */
+    /** Returns the number of occurrences of each condition. */
     public Map<String, Long> counts() {
         return hits;
     }

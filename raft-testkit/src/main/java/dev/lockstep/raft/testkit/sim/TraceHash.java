@@ -1,8 +1,8 @@
 package dev.lockstep.raft.testkit.sim;
 
 /**
- * A running 64-bit fold of all that happened in a run: two runs with equal values took the same
- * steps.
+ * Accumulates a 64-bit hash of a run's events, to check that two runs took the same steps. This
+ * class is not thread-safe.
  */
 public final class TraceHash {
     private long value;
@@ -15,17 +15,17 @@ public final class TraceHash {
         events++;
     }
 
-    /** Folds in something that a component did within an event, such as the bytes that it wrote. */
+    /** Adds a detail of the current event to the hash. */
     public void add(long detail) {
         value = SeededRandom.mix(value + detail);
     }
 
-    /** The fold of all events so far. */
+    /** Returns the hash of all events so far. */
     public long value() {
         return value;
     }
 
-    /** How many events were executed. */
+    /** Returns the number of events executed. */
     public long events() {
         return events;
     }

@@ -4,14 +4,15 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one thread of a simulation and its time. Events wait in a queue ordered by their time; which
- * of two events of the same nanosecond comes first is drawn from the seed. Nothing here reads a
- * real clock.
+ * Schedules and executes a simulation's events in time order, without reading a real clock. The
+ * seed determines the order of simultaneous events.
  *
- * <p>An event takes no time. What it {@linkplain #spend spends}, as a blocking write does, its loop
- * waits before its next task: so there is time between the task being given and its work being
- * done, in which a crash can fall. (Were time to go on within the event, what it does to memory
- * after the wait would be seen before the wait is over.)
+ * <p>An event is instantaneous. Time that it {@linkplain #spend spends}, as in a blocking write,
+ * delays the next task of its loop, which leaves a window for a crash between a task's submission
+ * and its execution. If time advanced within an event, other events would see its later memory
+ * writes too early.
+ *
+ * <p>This class is not thread-safe.
  */
 public final class VirtualTime {
     private static final long TIE_BITS = -1L << 40;
@@ -32,19 +33,19 @@ public final class VirtualTime {
         ties = random.fork("ties");
     }
 
-    /** Nanoseconds since the simulation began. */
+    /** Returns the nanoseconds of virtual time since the simulation began. */
     public long now() {
         return eventNanos;
     }
 
-    /** What the running event has spent so far. */
+    /** Returns the nanoseconds that the current event has spent. */
     public long spent() {
         return spentNanos;
     }
 
     /**
-     * The root of all random numbers of this simulation; components {@linkplain SeededRandom#fork
-     * fork} it.
+     * Returns the simulation's root random stream, which components {@linkplain SeededRandom#fork
+     * fork}.
      */
     public SeededRandom random() {
         return random;
@@ -54,44 +55,51 @@ public final class VirtualTime {
         return trace;
     }
 
-    /** What this run has reached of what every many runs must reach. */
+    /** Returns this run's coverage counters. */
     public Sometimes sometimes() {
         return sometimes;
     }
 
-    /** What happened lately, for people to read after a failure. */
+    /** Returns the recent events, for diagnosing a failure. */
     public RecentEvents recent() {
         return recent;
     }
 
     /**
-     * Runs the task at a time.
+     * Schedules a task.
      *
-     * @param atNanos in the past means now
-     * @param kind what it is, for the trace
-     * @param owner a small number that tells whose it is, for the trace
+     * @param atNanos the virtual time; a time in the past means now
+     * @param kind a label, included in the trace hash
+     * @param owner the owning process's number, included in the trace hash
      */
     public void at(long atNanos, String kind, int owner, Runnable task) {
-        // A random number first, so that nothing relies on an order among equals; then the order
-        // itself, so that there always is one.
+        // The random high bits keep code from relying on the order of simultaneous events; the
+        // sequence number makes the order total.
         long rank = (ties.nextLong() & TIE_BITS) | (sequence++ & ~TIE_BITS);
         queue.add(new EventQueue.Event(Math.max(atNanos, eventNanos), rank, kind, owner, task));
     }
 
-    /** Runs the task after a delay, on nobody's behalf. */
+    /** Schedules a task that belongs to no process after a delay. */
     public void after(long delayNanos, String kind, Runnable task) {
         at(now() + delayNanos, kind, -1, task);
     }
 
-    /** Lets the loop of the running event wait for that much time before its next task. */
+    /**
+     * Delays the next task of the current event's loop.
+     *
+     * @throws IllegalArgumentException if {@code nanos} is negative
+     */
     public void spend(long nanos) {
         if (nanos < 0) {
-            throw new IllegalArgumentException("time can't be spent backwards: " + nanos);
+            throw new IllegalArgumentException("time spent must not be negative: " + nanos);
         }
         spentNanos += nanos;
     }
 
-    /** Ends the run with this error after the running event; the first one counts. */
+    /**
+     * Fails the run after the current event. Later errors are attached to the first as suppressed
+     * exceptions.
+     */
     public void fail(Throwable error) {
         if (failure == null) {
             failure = error;
@@ -103,8 +111,8 @@ public final class VirtualTime {
     /**
      * Executes the next event.
      *
-     * @return false when there is none
-     * @throws SimulationError when the event {@linkplain #fail failed} the run
+     * @return false if there is none
+     * @throws SimulationError if the run has {@linkplain #fail failed}
      */
     public boolean step() {
         EventQueue.Event event = queue.poll();
@@ -123,9 +131,7 @@ public final class VirtualTime {
         return true;
     }
 
-    /**
-     * Executes all events of the next so many nanoseconds; afterwards just that time has passed.
-     */
+    /** Advances virtual time by the given duration, executing all events that become due. */
     public void runFor(long nanos) {
         long end = now() + nanos;
         EventQueue.Event next = queue.peek();
@@ -139,8 +145,7 @@ public final class VirtualTime {
     /**
      * Executes events until the condition holds.
      *
-     * @return whether it does; false when it didn't within {@code limitNanos}, or nothing is left
-     *     to happen
+     * @return true if it holds; false if {@code limitNanos} passed or the events ran out first
      */
     public boolean runUntil(BooleanSupplier condition, long limitNanos) {
         long end = now() + limitNanos;
@@ -155,7 +160,7 @@ public final class VirtualTime {
         return true;
     }
 
-    /** A time as people read it, such as {@code 12.345678s}. */
+    /** Formats a time in seconds, such as {@code 12.345678s}. */
     public static String seconds(long nanos) {
         return String.format("%d.%06ds", nanos / 1_000_000_000, nanos % 1_000_000_000 / 1_000);
     }

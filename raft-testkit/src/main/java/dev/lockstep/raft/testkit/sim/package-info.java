@@ -1,6 +1,6 @@
 /**
- * Virtual time and what lives in it: random numbers from one seed, clocks, processes and their
- * event loops.
+ * Provides virtual time, seeded random numbers, and simulated clocks, processes and event loops.
+ * All run on the one thread that drives the simulation.
  */
 @NullMarked
 package dev.lockstep.raft.testkit.sim;

@@ -46,7 +46,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void termsDontGoBackWithinALife() {
+    void termsNeverDecreaseWithinAProcess() {
         RaftListener life = checker.listener(N1);
         life.roleChanged(GROUP, Role.CANDIDATE, 5, null);
         breach(() -> life.roleChanged(GROUP, Role.FOLLOWER, 4, null), "went back");
@@ -62,14 +62,14 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void nobodyAnswersARoundOfAnotherTerm() {
+    void rejectsReplyToRoundOfAnotherTerm() {
         ReplicaId n1 = new ReplicaId(N1, new UUID(1, 1));
         checker.sent(new Envelope(GROUP.key(), n1, new Heartbeat(3, 0, 9)));
         checker.sent(new Envelope(GROUP.key(), n1, new Heartbeat(5, 0, 1)));
         checker.sent(new Envelope(GROUP.key(), n1, new HeartbeatReply(5, 1)));
         breach(
                 () -> checker.sent(new Envelope(GROUP.key(), n1, new HeartbeatReply(5, 9))),
-                "nobody asked for");
+                "was never sent");
     }
 
     @Test
@@ -79,7 +79,7 @@ class SafetyCheckerTest {
     }
 
     @Test
-    void appliedNeverGoesBackWithinALife() {
+    void appliedIndexNeverDecreasesWithinAProcess() {
         StateMachine life = machine(N1);
         life.apply(command(1, 2, "a"));
         breach(() -> life.apply(command(1, 2, "a")), "after 2");
@@ -107,7 +107,7 @@ class SafetyCheckerTest {
         one.apply(new Command(new LogPosition(1, 2), 50, Payload.of("a")));
         breach(
                 () -> one.apply(new Command(new LogPosition(1, 3), 49, Payload.of("b"))),
-                "goes back");
+                "lower term or timestamp");
     }
 
     @Test

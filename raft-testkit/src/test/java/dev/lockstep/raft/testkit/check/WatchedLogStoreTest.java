@@ -34,7 +34,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What becomes durable, as the checker sees it; the store behind it may do anything. */
+/** Tests the checker's view of durability against a store that may misbehave. */
 class WatchedLogStoreTest {
     private static final GroupId GROUP = GroupId.of("g");
     private static final NodeId N1 = NodeId.of("n1");
@@ -55,14 +55,14 @@ class WatchedLogStoreTest {
     private static final WrittenLog EMPTY_LOG =
             new WrittenLog(HardState.INITIAL, LogPosition.ZERO, List.of(), 0);
 
-    /** What a full disk has taken; null for one with room. */
+    /** The part of a write accepted by a full disk; null if the disk has free space. */
     private WrittenLog taken;
 
     @BeforeEach
     void open() throws IOException {
-        one = life(N1, fresh(N1));
-        two = life(N2, fresh(N2));
-        three = life(N3, fresh(N3));
+        one = restart(N1, fresh(N1));
+        two = restart(N2, fresh(N2));
+        three = restart(N3, fresh(N3));
     }
 
     @Test
@@ -79,39 +79,39 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void aSyncedVoteIsFoundAgain() throws IOException {
+    void syncedVoteMustBeRecovered() throws IOException {
         one.append(hardState(4, N2));
         one.sync();
-        breach(() -> life(N1, found(new HardState(4, null), 0)), "had synced");
+        breach(() -> restart(N1, found(new HardState(4, null), 0)), "had synced");
     }
 
     @Test
     void aVoteThatWasNotSyncedMayBeLost() throws IOException {
         one.append(hardState(4, N2));
-        LogStore next = life(N1, fresh(N1));
+        LogStore next = restart(N1, fresh(N1));
         next.append(hardState(4, N3));
     }
 
     @Test
-    void syncedEntriesAreFoundAgain() throws IOException {
+    void syncedEntriesMustBeRecovered() throws IOException {
         one.append(entries(0, entry(1, 1), entry(1, 2)));
         one.sync();
         one.append(entries(0, entry(1, 3)));
-        life(N1, found(HardState.INITIAL, 2));
-        breach(() -> life(N1, found(HardState.INITIAL, 1)), "finds nothing");
+        restart(N1, found(HardState.INITIAL, 2));
+        breach(() -> restart(N1, found(HardState.INITIAL, 1)), "recovered nothing");
     }
 
     @Test
-    void whatIsAppendedMeanwhileIsOfTheNextSync() throws IOException {
+    void appendDuringSyncBelongsToNextSync() throws IOException {
         one.append(entries(0, entry(1, 1)));
         one.sync(() -> one.append(entries(0, entry(1, 2))));
-        life(N1, found(HardState.INITIAL, 1));
-        breach(() -> life(N1, found(HardState.INITIAL, 0)), "finds nothing");
+        restart(N1, found(HardState.INITIAL, 1));
+        breach(() -> restart(N1, found(HardState.INITIAL, 0)), "recovered nothing");
     }
 
-    /** Else what the next one makes durable counts as lost (simulation, seed 502). */
+    /** Otherwise data made durable by the next sync would count as lost. */
     @Test
-    void aSyncAfterOneThatFoundNoRoomIsForAll() throws IOException {
+    void syncAfterDiskFullCoversAllWrites() throws IOException {
         one.append(entries(0, entry(1, 1)));
         assertThatThrownBy(
                         () ->
@@ -123,35 +123,35 @@ class WatchedLogStoreTest {
                 .isInstanceOf(DiskFullException.class);
         taken = null;
         one.sync();
-        breach(() -> life(N1, found(HardState.INITIAL, 1)), "finds nothing");
+        breach(() -> restart(N1, found(HardState.INITIAL, 1)), "recovered nothing");
     }
 
     @Test
-    void aReplicaThatWasRemovedIsNeverFoundAgain() throws IOException {
+    void removedReplicaMustNotBeRecovered() throws IOException {
         one.append(hardState(4, N2));
         one.sync();
         one.remove(GROUP);
-        breach(() -> life(N1, found(new HardState(4, id(N2)), 0)), "is there again");
+        breach(() -> restart(N1, found(new HardState(4, id(N2)), 0)), "had been removed");
     }
 
     @Test
-    void whatWasTruncatedNeedsNotBeFound() throws IOException {
+    void truncatedEntriesNeedNotBeRecovered() throws IOException {
         one.append(entries(0, entry(1, 1), entry(1, 2)));
         one.sync();
         one.append(entries(2));
-        life(N1, found(HardState.INITIAL, 1));
+        restart(N1, found(HardState.INITIAL, 1));
     }
 
     /** The log may have been cut in memory, and not on the disk yet. */
     @Test
-    void whatWasCutIsKnownStillWhereTheDiskRefusesMore() throws IOException {
+    void compactedEntriesStayKnownAfterDiskFull() throws IOException {
         one.append(entries(0, entry(1, 1), entry(1, 2), entry(1, 3)));
         one.sync();
         LogPosition base = new LogPosition(1, 2);
         taken = new WrittenLog(HardState.INITIAL, base, List.of(new LogPosition(1, 3)), 3);
         assertThatThrownBy(() -> one.append(entries(0, entry(1, 4))))
                 .isInstanceOf(DiskFullException.class);
-        life(N1, found(HardState.INITIAL, 3));
+        restart(N1, found(HardState.INITIAL, 3));
     }
 
     @Test
@@ -164,11 +164,11 @@ class WatchedLogStoreTest {
     @Test
     void logsWithTheSameEntryAreEqualBeforeIt() throws IOException {
         one.append(entries(0, entry(1, 1), entry(3, 2)));
-        breach(() -> two.append(entries(0, entry(2, 1), entry(3, 2))), "behind");
+        breach(() -> two.append(entries(0, entry(2, 1), entry(3, 2))), "after an entry of term");
     }
 
     @Test
-    void whatIsAppliedIsOnAMajorityOfDisks() throws IOException {
+    void appliedEntryMustBeDurableOnAMajority() throws IOException {
         one.append(entries(0, entry(1, 1)));
         one.sync();
         two.append(entries(0, entry(1, 1)));
@@ -182,7 +182,7 @@ class WatchedLogStoreTest {
     @Test
     void aQuorumIsOneOfTheVotersInForce() throws IOException {
         Membership next = Membership.ofVoters(List.of(id(N1), id(N4)));
-        LogStore four = life(N4, fresh(N4));
+        LogStore four = restart(N4, fresh(N4));
         for (LogStore store : List.of(one, two)) {
             store.append(entries(0, configuration(1, next), entry(1, 2)));
             store.sync();
@@ -199,7 +199,7 @@ class WatchedLogStoreTest {
     void aJointConfigurationNeedsBothHalves() throws IOException {
         Membership joint =
                 new Membership(List.of(id(N1), id(N4)), List.of(id(N1), id(N2), id(N3)), List.of());
-        LogStore four = life(N4, fresh(N4));
+        LogStore four = restart(N4, fresh(N4));
         for (LogStore store : List.of(one, four)) {
             store.append(entries(0, configuration(1, joint), entry(1, 2)));
             store.sync();
@@ -208,7 +208,7 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whatAWipedDiskHeldCountsAndWhatItLackedDoesNot() throws IOException {
+    void wipedDiskCountsOnlyForEntriesThatItHeld() throws IOException {
         one.append(entries(0, entry(1, 1), entry(1, 2)));
         one.sync();
         two.append(entries(0, entry(1, 1)));
@@ -219,17 +219,17 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whoHasSyncedIsFoundAgain() throws IOException {
+    void syncedReplicaMustBeRecovered() throws IOException {
         one.append(hardState(4, N2));
         one.sync();
         ReplicaId other = new ReplicaId(N1, new UUID(2, 2));
-        breach(() -> life(N1, RecoveredReplica.empty(other)), "had synced");
+        breach(() -> restart(N1, RecoveredReplica.empty(other)), "had synced");
         checker.wiped(N1);
-        life(N1, RecoveredReplica.empty(other));
+        restart(N1, RecoveredReplica.empty(other));
     }
 
     @Test
-    void aCopyIsOfWhatWasWritten() throws IOException {
+    void repairCopyMustMatchWrittenEntry() throws IOException {
         one.append(entries(0, entry(1, 1)));
         Entry other = new Entry(1, 1, EntryKind.COMMAND, 0, Payload.of("other"));
         breach(
@@ -241,7 +241,7 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whatIsAppliedIsNeverDropped() throws IOException {
+    void appliedEntryMustNotBeTruncated() throws IOException {
         for (LogStore store : List.of(one, two)) {
             store.append(entries(0, entry(1, 1)));
             store.sync();
@@ -251,7 +251,7 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whoeverLeadsHasTheDurableVotesOfAMajority() throws IOException {
+    void leaderNeedsDurableVotesOfAMajority() throws IOException {
         one.append(hardState(4, N1));
         one.sync();
         two.append(hardState(4, N1));
@@ -259,7 +259,7 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whoeverLeadsHoldsWhatWasApplied() throws IOException {
+    void leaderMustHoldAllAppliedEntries() throws IOException {
         for (LogStore store : List.of(one, two)) {
             store.append(entries(0, entry(1, 1)));
             store.sync();
@@ -273,12 +273,12 @@ class WatchedLogStoreTest {
     }
 
     @Test
-    void whatIsReadIsWhatWasWritten() throws IOException {
+    void readEntriesMustMatchWrittenEntries() throws IOException {
         one.append(entries(0, entry(1, 1)));
         reads = List.of(new Entry(1, 1, EntryKind.COMMAND, 0, Payload.of("other")));
         breach(() -> one.read(GROUP, 1, 100), "was written");
         reads = List.of(entry(2, 1));
-        breach(() -> one.read(GROUP, 1, 100), "nobody has written");
+        breach(() -> one.read(GROUP, 1, 100), "no replica has written");
     }
 
     @Test
@@ -292,7 +292,7 @@ class WatchedLogStoreTest {
         breach(() -> apply(N2, 1), "isn't deterministic");
     }
 
-    /** Another life of the node applies all entries up to an index. */
+    /** Restarts the node and applies all entries up to an index. */
     private void apply(NodeId node, long index) {
         apply(node, 1, index);
     }
@@ -327,7 +327,7 @@ class WatchedLogStoreTest {
         }
     }
 
-    private LogStore life(NodeId node, RecoveredReplica found) throws IOException {
+    private LogStore restart(NodeId node, RecoveredReplica found) throws IOException {
         LogStore store =
                 checker.watch(node, (cluster, self) -> new AnyStore(found))
                         .open(new ClusterId("c"), node);

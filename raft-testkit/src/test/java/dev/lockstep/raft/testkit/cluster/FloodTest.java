@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Far more is asked than can be done, on real threads, files and sockets. */
+/** Overloads a cluster on real threads, files and sockets. */
 class FloodTest {
     private static final int PROPOSALS = 150_000;
     private static final RaftOptions SMALL =

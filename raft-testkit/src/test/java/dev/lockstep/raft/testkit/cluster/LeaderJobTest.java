@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** What an application does only where it leads, such as to run a schedule, in a test of it. */
+/** Shows how to test a job that runs only on the leader. */
 class LeaderJobTest {
     /** By the nodes where the job runs, under which term. */
     private final Map<String, Long> running = new ConcurrentSkipListMap<>();

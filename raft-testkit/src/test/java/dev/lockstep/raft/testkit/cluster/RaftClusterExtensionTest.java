@@ -89,13 +89,13 @@ class RaftClusterExtensionTest {
         @RepeatedTest(3)
         void one(RaftCluster cluster) {
             assertThat(cluster).isSameAs(ofConstructor);
-            GOT.put(cluster.evidence(), cluster);
+            GOT.put(cluster.diagnostics(), cluster);
         }
 
         @RaftClusterTest(nodes = 1, simulated = true, seed = 5)
         void nearest(RaftCluster cluster) {
             assertThat(cluster.nodes()).hasSize(1);
-            assertThat(cluster.evidence()).contains("seed 5");
+            assertThat(cluster.diagnostics()).contains("seed 5");
             GOT.put("nearest", cluster);
         }
     }
@@ -135,7 +135,7 @@ class RaftClusterExtensionTest {
         assertThat(failures(SharedFixture.class)).isEmpty();
         assertThat(GOT).hasSize(3);
         assertThat(new HashSet<>(GOT.values())).hasSize(1);
-        assertThat(directory(GOT.get("class").evidence())).doesNotExist();
+        assertThat(directory(GOT.get("class").diagnostics())).doesNotExist();
     }
 
     private static Path directory(String evidence) {
@@ -165,7 +165,7 @@ class RaftClusterExtensionTest {
         failures.sort((one, other) -> one.getMessage().compareTo(other.getMessage()));
         Path kept = directory(evidence(failures.get(0)));
         assertThat(kept.resolve("n1/identity")).exists();
-        RealWorld.delete(kept);
+        RealEnvironment.delete(kept);
         assertThat(evidence(failures.get(1))).contains("seed ", "n1 is started");
         assertThat(Files.exists(kept)).isFalse();
     }
@@ -248,7 +248,7 @@ class RaftClusterExtensionTest {
         List<Throwable> failures = failures(BusyFixture.class);
         ENDED.countDown();
         assertThat(failures).singleElement().asString().contains("a replica has stopped");
-        assertThat(evidence(failures.get(0))).contains("not closed in order");
+        assertThat(evidence(failures.get(0))).contains("did not close cleanly");
     }
 
     static class StuckFixture {
@@ -262,7 +262,7 @@ class RaftClusterExtensionTest {
     /** Nothing else would ever end it. */
     @Test
     @Timeout(60)
-    void aTestThatWouldWaitForEverIsLetGoAndFails() {
+    void blockedTestIsReleasedAndFails() {
         List<Throwable> failures = failures(StuckFixture.class);
         assertThat(failures).hasSize(1);
         assertThat(evidence(failures.get(0))).contains("wait with RaftCluster.join");
@@ -281,10 +281,10 @@ class RaftClusterExtensionTest {
     }
 
     @Test
-    void wrongUseIsSaidInWords() {
+    void misuseHasClearErrors() {
         assertThat(failures(WrongFixture.class).toString())
                 .contains(
-                        "a seed, which a real cluster can't follow",
+                        "a seed, which requires a simulated cluster",
                         "1 to 9 nodes, not 0",
                         "needs @RaftClusterTest on its method or its class");
     }

@@ -28,12 +28,12 @@ class RaftClusterTestTest {
     private static final Payload ONE = Payload.of(1);
 
     @RaftClusterTest(nodes = 3)
-    void aRealClusterGoesOnThroughWhatATestDoesToIt(RaftCluster cluster) {
+    void realClusterSurvivesInjectedFaults(RaftCluster cluster) {
         goesOn(cluster);
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)
-    void aSimulatedClusterGoesOnThroughWhatATestDoesToIt(RaftCluster cluster) {
+    void simulatedClusterSurvivesInjectedFaults(RaftCluster cluster) {
         goesOn(cluster);
     }
 
@@ -71,7 +71,7 @@ class RaftClusterTestTest {
     @RaftClusterTest(simulated = true)
     static class WhileNodesFail {
         @RepeatedTest(5)
-        void whatIsProposedInASessionTakesEffectOnce(RaftCluster cluster) {
+        void sessionCommandsApplyOnce(RaftCluster cluster) {
             ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
             cluster.disturb();
             long unknown = 0;
@@ -104,12 +104,12 @@ class RaftClusterTestTest {
             cluster.pass(Duration.ofMinutes(1));
             cluster.heal();
             sum.onLeader().propose(ONE).join();
-            return cluster.evidence().replace("seed " + seed, "");
+            return cluster.diagnostics().replace("seed " + seed, "");
         }
     }
 
     @RaftClusterTest(simulated = true)
-    void whatDependsOnASimulatedAnswerRunsInItsTime(RaftCluster cluster) throws Exception {
+    void dependentStagesRunInVirtualTime(RaftCluster cluster) throws Exception {
         ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
         CompletableFuture<Payload> two =
                 sum.onLeader()
@@ -137,7 +137,7 @@ class RaftClusterTestTest {
     }
 
     @RaftClusterTest(simulated = true)
-    void whoeverWaitsForAKilledNodeHearsOfIt(RaftCluster cluster) {
+    void killingANodeFailsItsPendingCalls(RaftCluster cluster) {
         ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
         String leader = sum.leader();
         CompletableFuture<Payload> proposed = sum.on(leader).propose(ONE);
@@ -154,8 +154,8 @@ class RaftClusterTestTest {
                 sum.onLeader().propose(ONE).thenApply(one -> sum.onLeader().propose(one).join());
         assertThatThrownBy(wrong::join)
                 .hasRootCauseMessage(
-                        "something waits in a callback of the cluster, which would block the thread"
-                                + " that was to bring what it waits for; use thenCompose and its like");
+                        "cannot wait in a callback of the cluster: this blocks the thread that must"
+                                + " complete the wait. Use thenCompose or a similar method");
     }
 
     @RaftClusterTest(simulated = true)
@@ -165,7 +165,7 @@ class RaftClusterTestTest {
     }
 
     @RaftClusterTest(simulated = true)
-    void replicasThatDifferAreTold(RaftCluster cluster) {
+    void differingReplicasAreReported(RaftCluster cluster) {
         AtomicInteger born = new AtomicInteger();
         ReplicatedGroup<Sum> sum = cluster.open("sum", () -> new Sum(born.incrementAndGet()));
         assertThatThrownBy(() -> sum.assertSameState(Sum::sum))

@@ -7,10 +7,10 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import java.time.Duration;
 
-/** A group that nobody uses, while its cluster comes apart. */
+/** Partitions a quiescent group. */
 class SleepingGroupTest {
     @RaftClusterTest(nodes = 3, simulated = true)
-    void aLeaderThatIsCutOffInItsSleepDoesNotGoOnTakingItselfForTheLeader(RaftCluster cluster) {
+    void isolatedQuiescentLeaderStepsDown(RaftCluster cluster) {
         cluster.options(RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(2)).build());
         ReplicatedGroup<Sum> sum = cluster.open("sum", Sum::new);
         sum.onLeader().propose(Payload.of(1)).join();

@@ -30,17 +30,17 @@ class TestThreadTest {
     }
 
     @Test
-    void whoeverWaitsForWhatTheClusterCannotSeeIsToldSo() {
+    void waitOnForeignFutureFailsWithAdvice() {
         assertThatThrownBy(() -> CompletableFuture.allOf(ask(), ask()).join())
                 .hasRootCauseInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("wait with RaftCluster.join");
     }
 
     @Test
-    void whatNothingCompletesIsNotWaitedForForEver() {
+    void waitOnIncompleteFutureTimesOut() {
         assertThatThrownBy(() -> ask().join())
                 .isInstanceOf(IllegalStateException.class)
-                .hasMessageContaining("nothing completed");
+                .hasMessageContaining("timed out after 10 minutes");
     }
 
     @Test

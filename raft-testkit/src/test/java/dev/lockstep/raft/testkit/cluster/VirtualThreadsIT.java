@@ -62,7 +62,7 @@ class VirtualThreadsIT {
     }
 
     @Test
-    void whoWaitsForAnAnswerHoldsNoCarrier() throws Exception {
+    void waitingDoesNotPinACarrierThread() throws Exception {
         Path best =
                 homes().stream()
                         .max(

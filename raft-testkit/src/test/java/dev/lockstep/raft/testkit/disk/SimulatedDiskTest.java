@@ -23,7 +23,7 @@ class SimulatedDiskTest {
     private final SimulatedDisk disk = new SimulatedDisk(time, "d");
 
     @Test
-    void whatWasSyncedSurvivesEveryPowerLoss() throws IOException {
+    void syncedDataSurvivesPowerLoss() throws IOException {
         for (long seed = 0; seed < SEEDS; seed++) {
             SimulatedDisk machine = new SimulatedDisk(new VirtualTime(seed), "d");
             Disk mounted = machine.mount();
@@ -117,7 +117,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void aNastierDiskKeepsAnyOfTheNames() throws IOException {
+    void unorderedDirectoryKeepsAnySubsetOfChanges() throws IOException {
         Set<List<String>> outcomes = new HashSet<>();
         for (long seed = 0; seed < SEEDS; seed++) {
             SimulatedDisk machine = new SimulatedDisk(new VirtualTime(seed), "d");
@@ -225,7 +225,7 @@ class SimulatedDiskTest {
     }
 
     @Test
-    void rotChangesWhatIsReadAndNothingElse() throws IOException {
+    void corruptionChangesOnlyTheDataRead() throws IOException {
         Disk mounted = disk.mount();
         write(mounted, "a", "abc");
         disk.rot("a", 1, 1);

@@ -24,13 +24,12 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A coverage-guided fuzz of each decoder, in a process of its own: some seconds of it in a build,
- * more by {@code raft-testkit/fuzz}. A finding is printed with the bytes that lead to it, in base
- * 64; those belong into {@link FuzzRegressionTest}.
+ * Fuzzes each decoder with coverage guidance in a separate process; {@code raft-testkit/fuzz} runs
+ * longer. A failing input is printed in Base64 and belongs in {@link FuzzRegressionTest}.
  */
 @Tag("slow")
 class FuzzIT {
-    /** For each; 0 for as long as {@link #LEAST_LOG_RUNS} and {@link #LEAST_RUNS} take. */
+    /** Seconds per target; 0 to run {@link #LEAST_LOG_RUNS} or {@link #LEAST_RUNS} inputs. */
     private static final int SECONDS =
             Integer.getInteger(
                     "lockstep.fuzz.seconds", Boolean.getBoolean("lockstep.long") ? 10 : 0);
@@ -40,7 +39,7 @@ class FuzzIT {
 
     private static final int LEAST_RUNS = 50_000;
 
-    /** For the least runs on a busy machine. */
+    /** Enough for the minimum number of inputs on a busy machine. */
     private static final int LONG_ENOUGH_SECONDS = 30;
 
     private static final int SEED = Integer.getInteger("lockstep.fuzz.seed", 1);
@@ -61,8 +60,7 @@ class FuzzIT {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("targets")
-    void nothingThatAFuzzerComesUponBreaksADecoder(Class<?> target, List<byte[]> seeds)
-            throws Exception {
+    void decodersSurviveFuzzing(Class<?> target, List<byte[]> seeds) throws Exception {
         Path log = directory.resolve("log");
         Process fuzzer =
                 new ProcessBuilder(command(target, corpus(seeds)))

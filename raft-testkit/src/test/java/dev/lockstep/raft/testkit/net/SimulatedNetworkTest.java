@@ -94,7 +94,7 @@ class SimulatedNetworkTest {
     }
 
     @Test
-    void aKilledHostIsMissedAtOnceAndFoundAgain() {
+    void killedHostDisconnectsAndReconnectsAfterRestart() {
         Host one = new Host("n1", "c");
         Host two = new Host("n2", "c");
         time.runFor(SECOND);

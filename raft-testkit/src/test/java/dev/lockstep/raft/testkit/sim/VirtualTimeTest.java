@@ -184,7 +184,7 @@ class VirtualTimeTest {
      * version.
      */
     @Test
-    void aSeedMeansTheSameForEver() {
+    void randomSequenceIsStable() {
         assertThat(new SeededRandom(0).nextLong()).isEqualTo(0xe220a8397b1dcdafL);
         assertThat(new SeededRandom(0).fork("x").nextInt(1_000_000)).isEqualTo(625_346);
     }

@@ -24,21 +24,21 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/** Hosts as in production, all in this process, in a directory that is made for them. */
-final class RealWorld implements World {
+/** Runs hosts in this process on real threads and sockets, in a temporary directory. */
+final class RealEnvironment implements Environment {
     private static final int SEGMENT_BYTES = 4 << 20;
-    private static final long LOOK_MILLIS = 5;
+    private static final long POLL_MILLIS = 5;
 
-    /** What a killed host has accepted ends soon, since it reaches nobody. */
+    /** A killed host reaches no peer, so its outstanding requests end quickly. */
     private static final Duration KILL_TIMEOUT = Duration.ofSeconds(6);
 
     private final Path directory;
     private final HeldPorts ports = new HeldPorts();
     private final Map<NodeId, String> peers = new HashMap<>();
-    private final Cuts cuts = new Cuts();
+    private final Partitions cuts = new Partitions();
     private final Map<NodeId, SeverableTransport> transports = new ConcurrentHashMap<>();
 
-    RealWorld(List<NodeId> nodes) throws IOException {
+    RealEnvironment(List<NodeId> nodes) throws IOException {
         directory = Files.createTempDirectory("lockstep-");
         for (NodeId node : nodes) {
             peers.put(node, ports.next(node.value()));
@@ -86,7 +86,7 @@ final class RealWorld implements World {
     }
 
     @Override
-    public void mend(NodeId one, NodeId other) {
+    public void heal(NodeId one, NodeId other) {
         cuts.remove(one, other);
     }
 
@@ -101,13 +101,13 @@ final class RealWorld implements World {
     }
 
     @Override
-    public boolean waitUntil(BooleanSupplier done, Duration patience) {
-        long end = System.nanoTime() + patience.toNanos();
+    public boolean waitUntil(BooleanSupplier done, Duration timeout) {
+        long end = System.nanoTime() + timeout.toNanos();
         while (!done.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
                 return false;
             }
-            pass(Duration.ofMillis(LOOK_MILLIS));
+            pass(Duration.ofMillis(POLL_MILLIS));
         }
         return true;
     }
@@ -118,7 +118,7 @@ final class RealWorld implements World {
             Thread.sleep(time.toMillis());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new IllegalStateException("interrupted while it waited for the cluster", e);
+            throw new IllegalStateException("interrupted while waiting for the cluster", e);
         }
     }
 
@@ -134,10 +134,10 @@ final class RealWorld implements World {
     }
 
     @Override
-    public String evidence() {
+    public String diagnostics() {
         return "the nodes' files are kept in "
                 + directory
-                + "; 'lockstep-storage inspect' looks into them";
+                + "; examine them with 'lockstep-storage inspect'";
     }
 
     @Override

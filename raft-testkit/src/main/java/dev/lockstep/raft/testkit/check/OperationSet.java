@@ -3,16 +3,16 @@ package dev.lockstep.raft.testkit.check;
 import java.util.Arrays;
 
 /**
- * A set of small numbers. In a search all numbers below some window are in it and none above, so a
- * frozen copy holds the window only.
+ * A bit set of operations. During a search all bits below some window are set and all above it are
+ * clear, so a frozen copy stores only the window.
  */
-final class TakenSet {
+final class OperationSet {
     private static final long FULL = -1L;
 
     private final long[] words;
     private int hash;
 
-    TakenSet(int size) {
+    OperationSet(int size) {
         words = new long[size / Long.SIZE + 1];
     }
 
@@ -47,7 +47,7 @@ final class TakenSet {
         return (int) ((mixed ^ mixed >>> 29) * 0xbf58476d1ce4e5b9L >>> 32);
     }
 
-    /** The set as it was at one moment. */
+    /** An immutable copy of the set. */
     static final class Frozen {
         private final int full;
         private final long[] window;
@@ -59,7 +59,6 @@ final class TakenSet {
             this.hash = hash;
         }
 
-        /** Whether everything that is in this one is in the other, too. */
         boolean isSubsetOf(Frozen other) {
             for (int word = 0; word < Math.max(full + window.length, other.full); word++) {
                 if ((word(word) & ~other.word(word)) != 0) {

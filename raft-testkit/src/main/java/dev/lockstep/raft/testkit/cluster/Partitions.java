@@ -4,8 +4,8 @@ import dev.lockstep.raft.model.NodeId;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Which nodes can't hear each other. Any thread may ask. */
-final class Cuts {
+/** The pairs of nodes that cannot communicate. Thread-safe. */
+final class Partitions {
     private final Set<Set<NodeId>> pairs = ConcurrentHashMap.newKeySet();
 
     void add(NodeId one, NodeId other) {

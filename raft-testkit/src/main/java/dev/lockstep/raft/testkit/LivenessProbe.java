@@ -7,10 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Asks each of some machines for a write, which a witness forwards, and a read; all of them must
- * succeed.
+ * Checks liveness by sending a write and a read through each given machine. A witness gets only the
+ * write, which it forwards.
  */
-final class Probe<I, O> {
+final class LivenessProbe<I, O> {
     private static final long PAUSE_NANOS = 50_000_000;
     private static final int DRAWS = 1_000;
 
@@ -19,23 +19,25 @@ final class Probe<I, O> {
     private final boolean again;
     private final List<String> open = new ArrayList<>();
 
-    private Probe(Workload<I, O> workload, boolean again) {
+    private LivenessProbe(Workload<I, O> workload, boolean again) {
         this.workload = workload;
         this.again = again;
         this.random = workload.cluster().time().random().fork("probe " + again);
     }
 
-    /** Nothing may fail. */
-    static <I, O> Probe<I, O> once(Workload<I, O> workload, List<SimulatedMachine> machines) {
-        return new Probe<>(workload, false).on(machines);
+    /** Starts a probe that fails the run if any operation fails. */
+    static <I, O> LivenessProbe<I, O> once(
+            Workload<I, O> workload, List<SimulatedMachine> machines) {
+        return new LivenessProbe<>(workload, false).on(machines);
     }
 
-    /** What fails is tried again. */
-    static <I, O> Probe<I, O> untilDone(Workload<I, O> workload, List<SimulatedMachine> machines) {
-        return new Probe<>(workload, true).on(machines);
+    /** Starts a probe that retries failed operations. */
+    static <I, O> LivenessProbe<I, O> untilDone(
+            Workload<I, O> workload, List<SimulatedMachine> machines) {
+        return new LivenessProbe<>(workload, true).on(machines);
     }
 
-    private Probe<I, O> on(List<SimulatedMachine> machines) {
+    private LivenessProbe<I, O> on(List<SimulatedMachine> machines) {
         for (SimulatedMachine machine : machines) {
             ask(machine, drawn(false));
             if (!machine.isWitness()) {
@@ -53,7 +55,7 @@ final class Probe<I, O> {
         return open;
     }
 
-    /** A read or a write, or anything where the application has no such thing. */
+    /** Draws a read or a write, or any operation if the application has none of that kind. */
     private I drawn(boolean read) {
         I input = workload.application().draw(random);
         for (int i = 0; i < DRAWS && workload.application().isRead(input) != read; i++) {
@@ -70,7 +72,7 @@ final class Probe<I, O> {
 
     private void attempt(SimulatedMachine machine, I input, String what) {
         if (machine.isResponsive()) {
-            new Attempt<>(workload, machine, workload.nextClient(), input)
+            new ClientOperation<>(workload, machine, workload.nextClient(), input)
                     .then((attempt, outcome) -> ended(machine, input, what, outcome))
                     .begin();
         } else {
@@ -86,7 +88,9 @@ final class Probe<I, O> {
         } else {
             workload.cluster()
                     .time()
-                    .fail(new SimulationError("all is well, but " + what + " ended as " + outcome));
+                    .fail(
+                            new SimulationError(
+                                    "all faults are healed, but " + what + " ended as " + outcome));
         }
     }
 

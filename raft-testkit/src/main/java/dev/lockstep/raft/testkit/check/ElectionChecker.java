@@ -14,25 +14,25 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who has led a group in which term, and in which term everybody is. Each question answers with a
- * breach, or null if there is none.
+ * Tracks a group's leaders and each node's term. Each check returns a violation, or null if there
+ * is none.
  */
-final class Elections {
-    private final Disks disks;
+final class ElectionChecker {
+    private final DiskRecords disks;
     private final AppliedCommands commands;
     private final Consumer<String> sometimes;
     private final TreeMap<Long, NodeId> leaders = new TreeMap<>();
 
-    /** The latest term that the present life of each host has spoken of. */
+    /** The latest term reported by each host's current process. */
     private final Map<NodeId, Long> terms = new HashMap<>();
 
     /**
-     * The latest term that each host has led: its own vote in it was durable, so it can't forget
-     * that term.
+     * The latest term that each host has led. Its own vote was durable, so the term must survive a
+     * restart.
      */
     private final Map<NodeId, Long> termsLed = new HashMap<>();
 
-    Elections(Disks disks, AppliedCommands commands, Consumer<String> sometimes) {
+    ElectionChecker(DiskRecords disks, AppliedCommands commands, Consumer<String> sometimes) {
         this.disks = disks;
         this.commands = commands;
         this.sometimes = sometimes;
@@ -42,7 +42,7 @@ final class Elections {
         terms.remove(node);
     }
 
-    /** Another replica lives there from now on. */
+    /** Forgets a node whose replica is being replaced by a new incarnation. */
     void wiped(NodeId node) {
         terms.remove(node);
         termsLed.remove(node);
@@ -79,11 +79,15 @@ final class Elections {
                         + known
                         + " and "
                         + leader
-                        + ", says "
-                        + node;
+                        + " (reported by "
+                        + node
+                        + ")";
     }
 
-    /** Whoever leads has the durable votes of a quorum, of whom some may have gone on since. */
+    /**
+     * A leader must have durable votes from a quorum, some of which may since have moved to a later
+     * term.
+     */
     private @Nullable String votesFor(NodeId node, ReplicaRecord leader, long term) {
         ReplicaId self = leader.id();
         Predicate<ReplicaRecord> voted =
@@ -109,14 +113,14 @@ final class Elections {
     }
 
     /**
-     * Whoever leads holds what was committed before its term. Of one that wins late, when a later
-     * term has had its leader already, it can't be said what that is.
+     * A leader must hold everything committed before its term. This cannot be checked if a later
+     * term already has a leader.
      */
     private @Nullable String completeness(NodeId node, @Nullable ReplicaRecord disk, long term) {
         if (disk == null || leaders.lastKey() > term) {
             return null;
         }
-        Command lacking = commands.lastThatLacks(disk);
+        Command lacking = commands.lastMissingFrom(disk);
         return lacking == null
                 ? null
                 : node + " leads term " + term + " without " + lacking + ", which was applied";

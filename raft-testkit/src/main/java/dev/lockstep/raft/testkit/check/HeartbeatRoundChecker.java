@@ -8,15 +8,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far each leader has counted its questions whether it still leads (§6.4). An answer that names
- * a later one would confirm reads that come after it.
+ * Tracks each leader's last heartbeat round (§6.4). A reply that names a later round would confirm
+ * reads that have not started yet.
  */
-final class Rounds {
+final class HeartbeatRoundChecker {
     private record Leadership(long group, long term) {}
 
     private final Map<Leadership, Long> last = new HashMap<>();
 
-    /** Answers with a breach, or null if there is none. */
+    /** Checks a sent message and returns a violation, or null if there is none. */
     @Nullable String sent(Envelope envelope) {
         Leadership leadership = new Leadership(envelope.group(), envelope.message().term());
         if (envelope.message() instanceof Heartbeat heartbeat) {
@@ -25,9 +25,9 @@ final class Rounds {
             long asked = last.getOrDefault(leadership, 0L);
             if (reply.round() > asked) {
                 return envelope.from()
-                        + " answers a round that nobody asked for in that term, the last of which is "
+                        + " acknowledged a round that was never sent in that term (last round: "
                         + asked
-                        + ": "
+                        + "): "
                         + reply;
             }
         }

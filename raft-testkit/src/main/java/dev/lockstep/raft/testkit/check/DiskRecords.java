@@ -18,11 +18,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the replicas of a group have written and synced, those that are gone as they were at last.
- * Empty when nobody watches the disks. Each question answers with a breach, or null if there is
- * none.
+ * Tracks what each replica of a group, including former ones, has written and synced. It stays
+ * empty if storage is not watched. Each check returns a violation, or null if there is none.
  */
-final class Disks {
+final class DiskRecords {
     private static final int LONG_SUFFIX = 5;
 
     private final Consumer<String> sometimes;
@@ -31,16 +30,16 @@ final class Disks {
     private final Memberships memberships = new Memberships();
     private final Map<ReplicaId, ReplicaRecord> records = new TreeMap<>();
 
-    /** Who was removed from its machine's disk, durably. */
+    /** The replicas that were durably removed from their disks. */
     private final Set<ReplicaId> removed = new TreeSet<>();
 
-    /** Who lives on each machine's disk. */
+    /** The current replica on each node. */
     private final Map<NodeId, ReplicaId> present = new TreeMap<>();
 
-    /** The term of the newest configuration that any disk was given, if that is joint; else 0. */
+    /** The term of the last configuration written to any disk if it is joint, otherwise 0. */
     private long jointTerm;
 
-    Disks(AppliedCommands commands, Consumer<String> sometimes) {
+    DiskRecords(AppliedCommands commands, Consumer<String> sometimes) {
         this.commands = commands;
         this.sometimes = sometimes;
     }
@@ -49,7 +48,7 @@ final class Disks {
         return memberships;
     }
 
-    /** Who lives on the machine; null when its disk isn't watched, or is empty. */
+    /** Returns the node's current replica, or null if its disk is empty or not watched. */
     @Nullable ReplicaId replicaOn(NodeId node) {
         return present.get(node);
     }
@@ -59,17 +58,20 @@ final class Disks {
         return replica == null ? null : records.get(replica);
     }
 
-    /** Of any incarnation; null when it was never seen. */
+    /** Returns the record of a current or former replica, or null if it is unknown. */
     @Nullable ReplicaRecord of(ReplicaId replica) {
         return records.get(replica);
     }
 
-    /** Whether so many replicas' disks satisfy the predicate. */
+    /** Counts the replicas that satisfy the predicate. */
     int count(Predicate<ReplicaRecord> what) {
         return (int) records.values().stream().filter(what).count();
     }
 
-    /** Whether a quorum of one of the memberships satisfies the predicate, or none is known. */
+    /**
+     * Returns whether a quorum of any given membership satisfies the predicate; true if no
+     * membership is known.
+     */
     boolean isQuorum(List<Membership> ofOne, Predicate<ReplicaRecord> what) {
         if (memberships.areUnknown()) {
             return true;
@@ -87,11 +89,9 @@ final class Disks {
         return record != null && what.test(record);
     }
 
-    // ---- what is written and found ----
-
     @Nullable String recovered(NodeId node, RecoveredReplica found) {
         if (removed.contains(found.id())) {
-            return "was removed from its disk, and is there again: " + found;
+            return "recovered a replica that had been removed: " + found;
         }
         ReplicaId before = present.put(node, found.id());
         ReplicaRecord known = before == null ? null : records.get(before);
@@ -99,7 +99,12 @@ final class Disks {
         if (other && found.beganAnew() != null) {
             sometimes.accept("replica began anew after damage");
         } else if (other && known != null && known.hasSynced()) {
-            return "had synced " + known.lastDurable() + " as " + before + " and finds " + found;
+            return "had synced "
+                    + known.lastDurable()
+                    + " as "
+                    + before
+                    + " but recovered "
+                    + found;
         }
         if (found.founding() != null) {
             memberships.founded(found.founding().initial());
@@ -189,12 +194,12 @@ final class Disks {
         return null;
     }
 
-    /** That one isn't there any more, and must never be again. */
+    /** Records a removal; the replica must never be recovered again. */
     void removed(ReplicaId replica) {
         removed.add(replica);
     }
 
-    /** The disk was replaced by an empty one; what it held once still counts where it counted. */
+    /** Records a wiped disk. Its former contents still count towards past quorums. */
     void wiped(NodeId node) {
         present.remove(node);
     }

@@ -7,12 +7,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the checker of a simulated cluster what happens, then the test. */
-final class BothListeners implements InvocationHandler {
+/** Forwards each event to the safety checker's listener, then to the test's. */
+final class CompositeListener implements InvocationHandler {
     private final RaftListener checker;
     private final RaftListener tests;
 
-    private BothListeners(RaftListener checker, RaftListener tests) {
+    private CompositeListener(RaftListener checker, RaftListener tests) {
         this.checker = checker;
         this.tests = tests;
     }
@@ -22,7 +22,7 @@ final class BothListeners implements InvocationHandler {
                 Proxy.newProxyInstance(
                         RaftListener.class.getClassLoader(),
                         new Class<?>[] {RaftListener.class},
-                        new BothListeners(checker, tests));
+                        new CompositeListener(checker, tests));
     }
 
     @Override

@@ -12,21 +12,21 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a cluster makes of hosts that don't start or end as they should. */
-class FailingWorldTest {
+/** Tests a cluster whose hosts fail to start or stop. */
+class FailingEnvironmentTest {
     private final List<String> calls = new ArrayList<>();
 
-    /** Which of the world's methods fails. */
+    /** The environment method that fails. */
     private String failing = "none";
 
     private final RaftCluster cluster =
-            new RaftCluster(3, nodes -> watched(new SimulatedWorld(nodes, 1)));
+            new RaftCluster(3, nodes -> watched(new SimulatedEnvironment(nodes, 1)));
 
-    private World watched(World world) {
-        return (World)
+    private Environment watched(Environment world) {
+        return (Environment)
                 Proxy.newProxyInstance(
-                        World.class.getClassLoader(),
-                        new Class<?>[] {World.class},
+                        Environment.class.getClassLoader(),
+                        new Class<?>[] {Environment.class},
                         (proxy, method, arguments) -> {
                             calls.add(method.getName());
                             if (method.getName().equals(failing)) {
@@ -41,7 +41,7 @@ class FailingWorldTest {
     }
 
     @Test
-    void hostsThatDoNotEndKeepNothingElseOpen() {
+    void stuckHostsDoNotPreventCleanup() {
         cluster.open("sum", Sum::new);
         failing = "kill";
         assertThatThrownBy(cluster::close)
@@ -57,12 +57,14 @@ class FailingWorldTest {
     }
 
     @Test
-    void aNodeThatDoesNotComeBackIsToldAndStartedOnceAllIsToHeal() {
+    void failedRestartIsReportedAndRetriedOnHeal() {
         cluster.open("sum", Sum::new);
         cluster.disturb();
         failing = "start";
         cluster.pass(Duration.ofMinutes(1));
-        assertThat(cluster.complaints()).isNotEmpty().allMatch(text -> text.contains("no start"));
+        assertThat(cluster.deferredFailures())
+                .isNotEmpty()
+                .allMatch(text -> text.contains("no start"));
         assertThat(cluster.running()).hasSize(2);
         failing = "none";
         cluster.heal();

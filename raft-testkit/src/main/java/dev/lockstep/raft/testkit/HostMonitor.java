@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.RaftListener;
@@ -17,11 +18,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hears what a host says of itself in one life, and lets the run fail where its replica stops or
- * warns without a reason: it may do so only for what was done to its machine.
+ * Listens to one process of a host and fails the run if its replica halts or warns for a reason
+ * that no injected fault explains.
  */
-final class FaultWatch implements RaftListener {
-    /** What a replica with a damaged disk may say. */
+final class HostMonitor implements RaftListener {
+    /** The codes that disk corruption may cause. */
     private static final Set<Fault.Code> DAMAGE =
             EnumSet.of(
                     Fault.Code.AMNESIA,
@@ -45,23 +46,26 @@ final class FaultWatch implements RaftListener {
     private final long injectedBefore;
     private final long refusedBefore;
 
-    /** Whether its replica was taken up since it was opened. */
+    /** Whether the replica has started running since it was opened. */
     private boolean running;
 
     private boolean stopped;
     private boolean amnesiac;
 
-    /** Whether its group isn't founded since a spare host doesn't answer. */
+    /** Whether bootstrap is waiting for a spare host to respond. */
     private boolean waits;
 
-    /** Whether it says that its disk is full. */
+    /** Whether the host reports a full disk. */
     private boolean isFull;
 
-    /** The index of the configuration that its replica was at last told to be in. */
+    /** The index of the last reported configuration. */
     private long configuration;
 
-    /** To be made before the host uses the disk. */
-    FaultWatch(SimulatedMachine machine, SimulatedCluster cluster) {
+    /** Why storage replaced the replica with a new incarnation; null if it did not. */
+    private @Nullable Fault resetCause;
+
+    /** Must be called before the host uses the disk. */
+    HostMonitor(SimulatedMachine machine, SimulatedCluster cluster) {
         this.machine = machine;
         this.cluster = cluster;
         this.time = cluster.time();
@@ -72,19 +76,33 @@ final class FaultWatch implements RaftListener {
         this.refusedBefore = disk.refused();
     }
 
-    /** Whether its replica has given up, or its host hasn't started. */
+    /** Returns whether the replica has halted or the host failed to start. */
     boolean isStopped() {
         return stopped;
     }
 
-    /** Whether the group knows its node under another incarnation, since it was wiped. */
+    /** Returns whether the group still lists an incarnation of this node whose data is lost. */
     boolean isAmnesiac() {
         return amnesiac;
     }
 
-    /** Its replica is opened anew; as at a start, there may be no room to begin. */
+    /** Records that the replica is being reopened, which may fail on a full disk as a start may. */
     void opensAgain() {
         running = false;
+    }
+
+    void recovered(RecoveredReplica replica) {
+        resetCause = replica.beganAnew();
+    }
+
+    /**
+     * Returns whether the replica can repair this corruption from its peers and remain a member.
+     * The code alone does not tell, because a replica that was reset warns with the same codes.
+     */
+    private boolean isRepairable(Fault warning) {
+        return DAMAGE.contains(warning.code())
+                && warning.code() != Fault.Code.AMNESIA
+                && !warning.equals(resetCause);
     }
 
     void notStarted(IOException why) {
@@ -101,20 +119,30 @@ final class FaultWatch implements RaftListener {
         if (role == Role.LEADER && !cluster.isFounder(machine)) {
             time.sometimes().hit("spare host leads");
         }
-        time.recent().note(() -> node + " is " + role + " in term " + term + " of " + leader);
+        time.recent()
+                .note(
+                        () ->
+                                node
+                                        + " is "
+                                        + role
+                                        + " in term "
+                                        + term
+                                        + (leader == null
+                                                ? ", no known leader"
+                                                : ", leader " + leader));
         checker.roleChanged(of, role, term, leader);
     }
 
     @Override
     public void leadershipTaken(GroupId of, long term) {
         time.trace().add(term);
-        time.recent().note(() -> node + " takes the leadership of term " + term);
+        time.recent().note(() -> node + " became leader in term " + term);
         checker.leadershipTaken(of, term);
     }
 
     @Override
     public void leadershipLost(GroupId of, long term) {
-        time.recent().note(() -> node + " has lost the leadership of term " + term);
+        time.recent().note(() -> node + " lost leadership in term " + term);
         checker.leadershipLost(of, term);
     }
 
@@ -129,18 +157,18 @@ final class FaultWatch implements RaftListener {
 
     @Override
     public void warned(GroupId of, @Nullable Fault fault) {
-        time.recent().note(() -> node + " is warned: " + fault);
+        time.recent().note(() -> node + " warning: " + (fault == null ? "cleared" : fault));
         boolean waited = waits;
         waits = fault != null && fault.code() == Fault.Code.FOUNDING_WAITS;
         if (waits || (waited && fault == null)) {
             return;
         }
-        boolean repairs = fault != null && fault.message().contains("asked for at the other");
+        boolean repairs = fault != null && isRepairable(fault);
         if (fault != null
                 && !machine.isDamaged()
                 && !machine.isRebuilt()
-                && !(repairs && isDisturbed())) {
-            time.fail(new SimulationError(node + " is warned of " + fault));
+                && !(repairs && sawInjectedError())) {
+            time.fail(new SimulationError(node + " reported an unexpected warning: " + fault));
         }
         if (repairs) {
             time.sometimes().hit("damaged entries found");
@@ -190,9 +218,11 @@ final class FaultWatch implements RaftListener {
 
     @Override
     public void diskFull(@Nullable Fault fault) {
-        time.recent().note(() -> node + (fault == null ? " has room again" : ": " + fault));
-        if (fault != null && !isShortOfRoom()) {
-            time.fail(new SimulationError(node + " has room and says: " + fault));
+        time.recent().note(() -> node + (fault == null ? " has free space again" : ": " + fault));
+        if (fault != null && !sawDiskFull()) {
+            time.fail(
+                    new SimulationError(
+                            node + " reported a full disk despite free space: " + fault));
         }
         if (fault == null && isFull) {
             time.sometimes().hit("full disk: goes on without a restart");
@@ -210,36 +240,36 @@ final class FaultWatch implements RaftListener {
 
     @Override
     public void snapshotTaken(GroupId of, LogPosition at) {
-        time.recent().note(() -> node + " has a snapshot of " + at);
+        time.recent().note(() -> node + " took a snapshot at " + at);
         checker.snapshotTaken(of, at);
     }
 
     @Override
     public void snapshotFailed(GroupId of, LogPosition at, Throwable why) {
-        time.recent().note(() -> node + " has no snapshot of " + at + ": " + why);
+        time.recent().note(() -> node + " failed to take a snapshot at " + at + ": " + why);
         checker.snapshotFailed(of, at, why);
     }
 
     @Override
     public void snapshotInstalled(GroupId of, LogPosition at) {
-        time.recent().note(() -> node + " installs a snapshot of " + at);
+        time.recent().note(() -> node + " installed a snapshot at " + at);
         checker.snapshotInstalled(of, at);
     }
 
     @Override
     public void halted(GroupId of, Fault fault) {
         time.recent().note(() -> node + " halts: " + fault);
-        stoppedBy(fault, new SimulationError("it halted"));
+        stoppedBy(fault, new SimulationError("the replica halted"));
         checker.halted(of, fault);
     }
 
-    /** Whether an operation of this life has failed because it was told to. */
-    private boolean isDisturbed() {
+    /** Returns whether an I/O error was injected into this process. */
+    private boolean sawInjectedError() {
         return disk.injected() > injectedBefore;
     }
 
-    /** Whether an operation of this life was refused for want of room. */
-    private boolean isShortOfRoom() {
+    /** Returns whether this process hit a full or read-only disk. */
+    private boolean sawDiskFull() {
         return disk.refused() > refusedBefore;
     }
 
@@ -249,30 +279,31 @@ final class FaultWatch implements RaftListener {
                 : new Fault(Fault.Code.STORAGE_FAILED, String.valueOf(e.getMessage()));
     }
 
-    /** It may not stop by itself, but for a disk that was told to fail, or was damaged. */
+    /** Fails the run unless an injected fault explains the stop. */
     private void stoppedBy(Fault fault, Throwable error) {
         if (machine.isDamaged() && DAMAGE.contains(fault.code())) {
-            // What is found in the midst of a life, the next one finds at its start, and goes on.
+            // Corruption found at run time is found again at the next start, which recovers from
+            // it.
             boolean again =
-                    fault.code() == Fault.Code.STORAGE_FAILED && isDisturbed()
+                    fault.code() == Fault.Code.STORAGE_FAILED && sawInjectedError()
                             || FOUND_AGAIN.contains(fault.code()) && running;
             time.sometimes().hit("damaged disk refused: " + fault.code());
-            time.recent().note(() -> node + " refuses: " + fault);
+            time.recent().note(() -> node + " stopped on a corrupt disk: " + fault);
             stopped = true;
             if (!again) {
                 machine.lost();
             }
-        } else if (fault.code() == Fault.Code.DISK_FULL && !running && isShortOfRoom()) {
-            // Where not even what was written before is written again; who runs goes on without.
+        } else if (fault.code() == Fault.Code.DISK_FULL && !running && sawDiskFull()) {
+            // A disk that rejects even overwrites prevents a start. A running host must continue.
             time.sometimes().hit("full disk: not started");
-            time.recent().note(() -> node + " doesn't start: " + fault);
+            time.recent().note(() -> node + " failed to start: " + fault);
             stopped = true;
-        } else if (fault.code() == Fault.Code.STORAGE_FAILED && isDisturbed()) {
+        } else if (fault.code() == Fault.Code.STORAGE_FAILED && sawInjectedError()) {
             time.sometimes().hit("stopped by a failing disk");
             time.recent().note(() -> node + " stops: " + fault);
             stopped = true;
         } else if (fault.code() == Fault.Code.STATE_DIVERGED && machine.wasFlipped()) {
-            // Maybe by what was found before a snapshot took the place of that state.
+            // The divergence may have been detected before a snapshot replaced the corrupt state.
             time.sometimes().hit("diverged replica stopped");
             time.recent().note(() -> node + " stops: " + fault);
             stopped = true;

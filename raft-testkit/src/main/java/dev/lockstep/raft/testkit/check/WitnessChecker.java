@@ -11,33 +11,32 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much the witnesses of a group may be told. A witness's log blocks who holds less, and nobody
- * can get from it what it holds.
+ * Checks which entries witnesses receive. A witness denies its vote to candidates with older logs,
+ * yet cannot supply the entries that they lack.
  */
-final class WitnessRule {
-    private final Disks disks;
+final class WitnessChecker {
+    private final DiskRecords disks;
     private final AppliedCommands commands;
     private final Consumer<String> sometimes;
 
-    /** The terms in which leaders have said that they commit with the help of witnesses. */
+    /** The terms whose leaders reported depending on witnesses for commits. */
     private final TreeSet<Long> onWitness = new TreeSet<>();
 
-    WitnessRule(Disks disks, AppliedCommands commands, Consumer<String> sometimes) {
+    WitnessChecker(DiskRecords disks, AppliedCommands commands, Consumer<String> sometimes) {
         this.disks = disks;
         this.commands = commands;
         this.sometimes = sometimes;
     }
 
-    /** Commits of that term need witnesses, says its leader. */
     void runsOnWitness(long term) {
         onWitness.add(term);
     }
 
     /**
-     * What a witness is told must be on the disks of a quorum of full replicas, or of so many,
-     * where the leader says so, that the witnesses complete one.
+     * An entry sent to a witness must be durable on a quorum of full replicas or, if the leader
+     * reported depending on witnesses, on enough of them that the witnesses complete a quorum.
      */
-    @Nullable String told(ReplicaRecord witness, Entry entry) {
+    @Nullable String received(ReplicaRecord witness, Entry entry) {
         LogPosition at = entry.position();
         List<Membership> voters = disks.memberships().countedAt(entry.index(), witness);
         if (entry.index() <= commands.last()
@@ -45,12 +44,12 @@ final class WitnessRule {
             return null;
         }
         sometimes.accept("a witness is told what no majority of full replicas holds");
-        // The witness may have gone on to a later term before it wrote what it was told.
+        // The witness may have moved to a later term before writing the entry.
         Long said = onWitness.floor(witness.hardState().term());
         boolean says = said != null && said >= entry.term();
         return says && disks.isQuorum(voters, disk -> disk.isWitness() || disk.holdsDurably(at))
                 ? null
-                : "is told "
+                : "received "
                         + at
                         + " with the payload on "
                         + disks.count(disk -> !disk.isWitness() && disk.holdsDurably(at))
@@ -59,7 +58,7 @@ final class WitnessRule {
                         + " on the witness";
     }
 
-    /** Whether one of the full replicas durably holds as much as each of the witnesses. */
+    /** See {@link SafetyChecker#isCovered}. */
     boolean isCovered(Collection<NodeId> witnesses, Collection<NodeId> full) {
         LogPosition most = LogPosition.ZERO;
         for (NodeId node : full) {

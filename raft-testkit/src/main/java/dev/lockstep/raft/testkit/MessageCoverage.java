@@ -16,11 +16,11 @@ import dev.lockstep.raft.testkit.sim.Sometimes;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Notes what messages tell of what should happen sometimes. */
-final class MessageWatch implements Consumer<Envelope> {
+/** Counts the coverage conditions that are visible in messages. */
+final class MessageCoverage implements Consumer<Envelope> {
     private final Sometimes sometimes;
 
-    MessageWatch(Sometimes sometimes) {
+    MessageCoverage(Sometimes sometimes) {
         this.sometimes = sometimes;
     }
 

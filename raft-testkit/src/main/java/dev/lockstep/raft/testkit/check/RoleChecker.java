@@ -10,13 +10,13 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Checks what one life of a host says of its roles. */
-final class RoleWatch implements RaftListener {
+/** Checks the role changes reported by one process of a host. */
+final class RoleChecker implements RaftListener {
     private final SafetyChecker checker;
     private final NodeId node;
     private final Map<GroupId, Seen> seen = new HashMap<>();
 
-    RoleWatch(SafetyChecker checker, NodeId node) {
+    RoleChecker(SafetyChecker checker, NodeId node) {
         this.checker = checker;
         this.node = node;
     }

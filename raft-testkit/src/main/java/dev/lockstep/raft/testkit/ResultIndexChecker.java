@@ -14,21 +14,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers and the places in the log where they say they were given. A write stands behind all that
- * was seen before it began, and its answer is that of the command there. A read sees the state of
- * just the log that it says it saw: a linearizable one all that was seen before it began, which
- * with the order of the log proves the history linearizable; a sequential one at least the index
- * that it asked for; and one of bounded staleness every write that was acknowledged longer than its
- * bound before it began.
+ * Checks each result against the log index stamped on it.
+ *
+ * <p>A write's index must be after every index observed before the write began, and its result must
+ * be that of the command at that index. A read must see exactly the state at its index, which must
+ * cover:
+ *
+ * <ul>
+ *   <li>for a linearizable read, everything observed before it began; together with log order this
+ *       proves the history linearizable;
+ *   <li>for a sequential read, the requested index;
+ *   <li>for a bounded-staleness read, every write acknowledged more than the bound before it began.
+ * </ul>
  */
-final class PlacedAnswers {
-    /** Clocks of machines run this much too fast or slow at the most. */
+final class ResultIndexChecker {
+    /** An upper bound on clock drift, as a fraction. */
     private static final double MOST_DRIFT = 0.002;
 
     private long reached;
     private final List<Seen> seen = new ArrayList<>();
 
-    /** By virtual time, the greatest index that was acknowledged until then. */
+    /** The highest acknowledged index, by virtual time. */
     private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
     private record Seen(
@@ -38,22 +44,20 @@ final class PlacedAnswers {
             long reachedBefore,
             long begunNanos) {}
 
-    /** Whether a read of this level sees all that was seen before it began. */
     static boolean isLinearizable(ReadLevel level) {
         return level == ReadLevel.LINEARIZABLE || level == ReadLevel.LEASE;
     }
 
-    /** How far in the log the writes and linearizable reads have reached that have ended. */
+    /** Returns the highest index of any completed write or linearizable read. */
     long reached() {
         return reached;
     }
 
     /**
-     * A write was acknowledged just now.
+     * Checks and records a write that was just acknowledged.
      *
-     * @param reachedBefore what {@link #reached} was when it began
-     * @param applied what the state machine answered at that index; null when nothing was applied
-     *     there
+     * @param reachedBefore the value of {@link #reached} when the write began
+     * @param applied the state machine's result at that index, or null if nothing was applied there
      */
     void acknowledged(
             Stamped answer, long reachedBefore, @Nullable Payload applied, long nowNanos) {
@@ -61,9 +65,9 @@ final class PlacedAnswers {
             throw new SimulationError(
                     "a write that began after index "
                             + reachedBefore
-                            + " was seen is told "
+                            + " was observed returned "
                             + answer
-                            + ", and what was applied there was answered with "
+                            + "; expected a later index and the result applied there, "
                             + applied);
         }
         reached = Math.max(reached, answer.index());
@@ -109,10 +113,10 @@ final class PlacedAnswers {
     }
 
     /**
-     * Compares each answer with the state at its index.
+     * Compares each read result with the state at its index.
      *
-     * @param log every command that was applied, in log order
-     * @param state one to which nothing was applied yet
+     * @param log every applied command, in log order
+     * @param state a state machine in its initial state
      */
     void check(List<Command> log, StateMachine state) {
         List<Seen> byIndex = new ArrayList<>(seen);

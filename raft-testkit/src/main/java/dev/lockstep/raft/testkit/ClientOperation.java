@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One operation of one client on one machine, from its call to its end, of which there is one. */
-final class Attempt<I, O> {
+/** One client operation on one machine. It must complete exactly once. */
+final class ClientOperation<I, O> {
     private final Workload<I, O> workload;
     private final SimulatedMachine machine;
     private final VirtualTime time;
@@ -26,16 +26,16 @@ final class Attempt<I, O> {
     private final boolean read;
     private final Payload payload;
     private ReadLevel level = ReadLevel.LINEARIZABLE;
-    private BiConsumer<Attempt<I, O>, Operation.Outcome> atEnd = (attempt, outcome) -> {};
+    private BiConsumer<ClientOperation<I, O>, Operation.Outcome> atEnd = (attempt, outcome) -> {};
     private boolean ended;
     private long begunNanos;
     private long reachedBefore;
     private long seenIndex;
 
-    /** Null for what needs not be linearizable. */
+    /** Null for reads that need not be linearizable. */
     private History.@Nullable Pending<I, O> pending;
 
-    Attempt(Workload<I, O> workload, SimulatedMachine machine, int client, I input) {
+    ClientOperation(Workload<I, O> workload, SimulatedMachine machine, int client, I input) {
         this.workload = workload;
         this.machine = machine;
         this.time = workload.cluster().time();
@@ -53,33 +53,33 @@ final class Attempt<I, O> {
         return payload;
     }
 
-    /** What it promises, if it is a read; linearizability unless set. */
-    Attempt<I, O> at(ReadLevel readLevel) {
+    /** Sets the level of a read. The default is linearizable. */
+    ClientOperation<I, O> at(ReadLevel readLevel) {
         level = readLevel;
         return this;
     }
 
-    /** How far in the log its answer has reached; 0 when that isn't to be relied on. */
+    /** Returns the log index that the result reflects, or 0 after a failure or a local read. */
     long seenIndex() {
         return seenIndex;
     }
 
-    /** What to do once it has ended. */
-    Attempt<I, O> then(BiConsumer<Attempt<I, O>, Operation.Outcome> action) {
+    /** Sets the completion callback. */
+    ClientOperation<I, O> then(BiConsumer<ClientOperation<I, O>, Operation.Outcome> action) {
         atEnd = action;
         return this;
     }
 
-    /** Calls; the machine must be responsive. */
+    /** Starts the operation. The machine must be responsive. */
     void begin() {
         SimulatedProcess process = machine.process();
         RaftGroup group = machine.group();
         if (process == null || group == null) {
-            throw new IllegalStateException(machine.node() + " takes no calls");
+            throw new IllegalStateException(machine.node() + " is not accepting calls");
         }
         begunNanos = time.now();
         reachedBefore = workload.answers().reached();
-        if (!read || PlacedAnswers.isLinearizable(level)) {
+        if (!read || ResultIndexChecker.isLinearizable(level)) {
             pending = workload.history().invoke(client, input, begunNanos);
         }
         workload.begun(this);
@@ -94,7 +94,7 @@ final class Attempt<I, O> {
                 });
     }
 
-    /** Who crashes has read nothing, and may have written. */
+    /** After a crash a read has failed, but a write may have taken effect. */
     private void died() {
         if (!ended) {
             end(read ? Operation.Outcome.FAILED : Operation.Outcome.UNKNOWN);
@@ -103,7 +103,7 @@ final class Attempt<I, O> {
 
     private void answered(@Nullable Stamped answer, @Nullable Throwable error) {
         if (ended) {
-            time.fail(new SimulationError(this + " ended, which had ended before"));
+            time.fail(new SimulationError(this + " completed twice"));
             return;
         }
         Throwable cause = error instanceof CompletionException ? error.getCause() : error;
@@ -118,7 +118,7 @@ final class Attempt<I, O> {
             time.recent().note(() -> this + " has an unknown outcome: " + cause.getMessage());
             end(Operation.Outcome.UNKNOWN);
         } else {
-            time.fail(new SimulationError(this + " ended with " + cause));
+            time.fail(new SimulationError(this + " failed unexpectedly with " + cause));
         }
     }
 

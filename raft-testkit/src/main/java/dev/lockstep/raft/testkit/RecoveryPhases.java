@@ -10,45 +10,45 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The end of a run's faults: a majority is mended, and the rest left broken in ways that don't
- * pass; at last everything is mended.
+ * The two phases after fault injection: first a majority is healed while the other machines stay
+ * faulty, then everything is healed.
  */
-final class LastingFaults {
+final class RecoveryPhases {
     private static final long SECOND = 1_000_000_000L;
 
     private final SimulatedCluster cluster;
     private final VirtualTime time;
     private final List<SimulatedMachine> doomed;
     private final MemberChanges members;
-    private final UntilMended until;
-    private boolean allMended;
+    private final FaultTimers timers;
+    private boolean allHealed;
 
     /**
-     * @param doomed who may be lost, or no member
+     * @param doomed the machines that may be lost or removed from the group
      */
-    LastingFaults(
+    RecoveryPhases(
             SimulatedCluster cluster,
             List<SimulatedMachine> doomed,
             MemberChanges members,
-            UntilMended until) {
+            FaultTimers timers) {
         this.cluster = cluster;
         this.time = cluster.time();
         this.doomed = doomed;
         this.members = members;
-        this.until = until;
+        this.timers = timers;
     }
 
     /**
-     * Mends a majority and what is between its members, and breaks the rest for good.
+     * Heals a majority and the links within it, and gives each other machine a lasting fault.
      *
-     * @return the majority
+     * @return the healed initial voters
      */
     List<SimulatedMachine> leaveMinorityBroken() {
         SeededRandom dice = time.random().fork("broken for good");
         List<SimulatedMachine> broken = new ArrayList<>();
         List<SimulatedMachine> others = new ArrayList<>();
-        // Who was damaged may still find that out, and is no part of any majority.
-        // Nor may who is perhaps no member, or not yet.
+        // The majority cannot rely on a machine with possibly undetected corruption, or on one that
+        // may not be a member.
         cluster.machines()
                 .forEach(
                         machine -> {
@@ -65,10 +65,10 @@ final class LastingFaults {
             others.removeIf(machine -> machine.isWitness() && broken.add(machine));
             breakMinority(broken, others, dice);
         }
-        mend(others);
+        heal(others);
         boolean withWitness = others.stream().anyMatch(SimulatedMachine::isWitness);
-        broken.forEach(machine -> breakForGood(machine, withWitness, dice));
-        others.removeIf(machine -> !cluster.isFounder(machine)); // it may be no member
+        broken.forEach(machine -> injectLastingFault(machine, withWitness, dice));
+        others.removeIf(machine -> !cluster.isFounder(machine)); // may not be a member
         return others;
     }
 
@@ -80,9 +80,9 @@ final class LastingFaults {
     }
 
     /**
-     * Whether these can go on without the others, as any majority can that has no witness. Of one
-     * that has, some full replica must hold all that the witness does, and the group mustn't be
-     * running on the witness at that moment.
+     * Returns whether this majority can make progress alone. If it includes a witness, one of its
+     * full replicas must hold every entry that the witness does, and the group must not currently
+     * depend on the witness for commits.
      */
     private boolean canElect(List<SimulatedMachine> majority) {
         List<NodeId> full = new ArrayList<>();
@@ -93,9 +93,9 @@ final class LastingFaults {
                         && cluster.safety().isCovered(SimulatedCluster.GROUP, witnesses, full);
     }
 
-    private void breakForGood(
+    private void injectLastingFault(
             SimulatedMachine machine, boolean othersNeedWitness, SeededRandom dice) {
-        // One that still sends could take the others' witness for itself.
+        // A machine that can still send could win over the witness that the others need.
         String how =
                 othersNeedWitness
                         ? dice.pick(List.of("down", "cut off", "mute", "paused"))
@@ -126,8 +126,8 @@ final class LastingFaults {
                 cluster.network().cut(machine.node(), other);
             }
             if (how.equals("slow")) {
-                // A read through a leader with such links takes four of these; a follower asks
-                // again after half an election timeout.
+                // A read through a leader on such links takes four of these delays, and a follower
+                // retries after half an election timeout.
                 long most = cluster.plan().options().electionTimeout().toNanos() / 10;
                 cluster.network().slow(other, machine.node(), dice.nextLong(most));
                 cluster.network().slow(machine.node(), other, dice.nextLong(most));
@@ -148,10 +148,11 @@ final class LastingFaults {
                 everyNanos,
                 "flap",
                 () -> {
-                    if (!allMended) {
+                    if (!allHealed) {
                         for (NodeId other : cluster.nodes()) {
                             if (!other.equals(machine.node())) {
-                                cluster.network().disconnect(machine.node(), other, "it flaps");
+                                cluster.network()
+                                        .disconnect(machine.node(), other, "flapping link");
                             }
                         }
                         flap(machine, everyNanos);
@@ -159,17 +160,17 @@ final class LastingFaults {
                 });
     }
 
-    /** Mends all that is broken, and starts all that is down. */
-    void mendAll() {
-        allMended = true;
-        // A leader whose disk is slow hands over, and then what it was asked for ends as unknown.
+    /** Clears all faults and starts the machines that are down. */
+    void healAll() {
+        allHealed = true;
+        // A leader with a slow disk transfers leadership, which would leave outcomes unknown.
         cluster.machines().forEach(machine -> machine.disk().faults().setLatency(DiskLatency.FAST));
         members.bringBack();
-        mend(cluster.machines());
+        heal(cluster.machines());
     }
 
-    private void mend(List<SimulatedMachine> machines) {
-        until.mended();
+    private void heal(List<SimulatedMachine> machines) {
+        timers.cancelAll();
         cluster.network().mendAll();
         cluster.network().setFaults(NetworkFaults.NONE);
         for (SimulatedMachine machine : machines) {

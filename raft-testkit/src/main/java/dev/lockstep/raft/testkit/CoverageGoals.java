@@ -6,15 +6,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What runs must reach between them: every kind of fault, and every condition behind which a check
- * stands. If a fair number of seeds never reach one, the simulation has become blind there.
+ * The faults and conditions that a range of seeds must reach. A condition that no seed reaches
+ * leaves the checks that depend on it unexercised.
+ *
+ * <p>The strings are keys of {@link SimulationReport#sometimes}, so they must not be reworded.
  */
-final class Expected {
-    /** Fewer seeds than that may miss something by chance. */
-    static final int FAIR_NUMBER = 200;
+final class CoverageGoals {
+    /** The number of seeds from which coverage is required; fewer may miss a goal by chance. */
+    static final int MIN_SEEDS = 200;
 
-    /** What fewer than one run in twenty reaches is demanded of that many. */
-    private static final int FAIR_NUMBER_FOR_RARE = 2_000;
+    /** The same threshold for conditions that fewer than one run in twenty reaches. */
+    private static final int MIN_SEEDS_FOR_RARE = 2_000;
 
     private static final List<String> RARE =
             List.of(
@@ -129,9 +131,9 @@ final class Expected {
                     "wiped node is a member again",
                     "wiped node is warned of its amnesia");
 
-    private Expected() {}
+    private CoverageGoals() {}
 
-    /** How often each fault was done and each condition reached, those never reached included. */
+    /** Counts each fault and condition, including those never reached. */
     static Map<String, Long> counts(List<SimulationReport> reports) {
         Map<String, Long> counts = new TreeMap<>();
         for (FaultKind kind : FaultKind.values()) {
@@ -150,14 +152,14 @@ final class Expected {
         return counts;
     }
 
-    /** What was never reached though so many runs should have. */
+    /** Returns the goals that this many runs should have reached but did not. */
     static List<String> missing(List<SimulationReport> reports) {
         List<String> missing = new ArrayList<>();
         counts(reports)
                 .forEach(
                         (what, count) -> {
                             boolean due =
-                                    reports.size() >= FAIR_NUMBER_FOR_RARE || !RARE.contains(what);
+                                    reports.size() >= MIN_SEEDS_FOR_RARE || !RARE.contains(what);
                             if (count == 0 && due) {
                                 missing.add(what);
                             }
@@ -165,7 +167,7 @@ final class Expected {
         return missing;
     }
 
-    /** A table for people. */
+    /** Formats the counts as a table. */
     static String table(List<SimulationReport> reports) {
         StringBuilder table = new StringBuilder("reached:\n");
         counts(reports)

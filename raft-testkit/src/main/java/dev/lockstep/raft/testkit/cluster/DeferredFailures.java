@@ -9,17 +9,17 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArraySet;
 
 /**
- * Why a test fails though it has passed: what stopped by itself, or can't be done so. Each is kept
- * until the end, once. Any thread may use it.
+ * Collects distinct problems, such as halted replicas, that fail a test even if its body passes.
+ * Thread-safe.
  */
-final class Complaints {
+final class DeferredFailures {
     private final Set<String> all = new CopyOnWriteArraySet<>();
 
     void add(String complaint) {
         all.add(complaint);
     }
 
-    /** Adds what has stopped on a host, which tells of it only while it runs. */
+    /** Records a host's halted replicas. Must be called while the host still runs. */
     void addStopped(NodeId node, RaftHost host) {
         for (RaftGroup group : host.groups()) {
             if (group.status().role() == Role.HALTED) {

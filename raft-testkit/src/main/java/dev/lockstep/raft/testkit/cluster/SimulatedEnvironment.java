@@ -31,14 +31,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts with the production runtime and log on simulated disks, clocks and network, in one thread
- * and virtual time. All that happens follows from the seed and from what the test does, and is
- * checked against what Raft promises.
+ * Runs the production runtime and log on simulated disks, clocks and a simulated network, on one
+ * thread. The seed and the test determine every event, and Raft's safety properties are checked
+ * throughout.
  */
-final class SimulatedWorld implements World {
+final class SimulatedEnvironment implements Environment {
     private static final int FIRST_PORT = 7001;
     private static final int SEGMENT_BYTES = 64 << 10;
-    private static final int EVENTS_TOLD = 60;
+    private static final int REPORTED_EVENTS = 60;
 
     private final long seed;
     private final VirtualTime time;
@@ -47,10 +47,10 @@ final class SimulatedWorld implements World {
     private final SafetyChecker safety;
     private final List<PeerAddress> peers = new ArrayList<>();
     private final Map<NodeId, Machine> machines = new HashMap<>();
-    private int lives;
+    private int processCount;
     private volatile boolean isStuck;
 
-    /** What outlives the processes of a node. */
+    /** The state of a node that survives restarts. */
     private static final class Machine {
         final SimulatedDisk disk;
         final MachineClock clock;
@@ -64,10 +64,10 @@ final class SimulatedWorld implements World {
         }
     }
 
-    SimulatedWorld(List<NodeId> nodes, long seed) {
+    SimulatedEnvironment(List<NodeId> nodes, long seed) {
         this.seed = seed;
         time = new VirtualTime(seed);
-        time.recent().keep(EVENTS_TOLD);
+        time.recent().keep(REPORTED_EVENTS);
         thread = new TestThread(time, this::stuck);
         network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
         safety = new SafetyChecker(time::fail);
@@ -87,7 +87,11 @@ final class SimulatedWorld implements World {
             Machine machine = machine(node);
             SimulatedProcess life =
                     new SimulatedProcess(
-                            time, machine.clock, SchedulingDelays.CALM, node.value(), lives++);
+                            time,
+                            machine.clock,
+                            SchedulingDelays.CALM,
+                            node.value(),
+                            processCount++);
             machine.process = life;
             RaftHost host =
                     RaftHost.builder()
@@ -102,16 +106,19 @@ final class SimulatedWorld implements World {
                                             node,
                                             FileStorage.on(
                                                             machine.disk.mount(),
-                                                            time.random().fork("storage " + lives))
+                                                            time.random()
+                                                                    .fork(
+                                                                            "storage "
+                                                                                    + processCount))
                                                     .withSegmentBytes(SEGMENT_BYTES)))
                             .transport(network.transport(node, life, true))
                             .workers(life)
                             .clock(machine.clock)
-                            .seed(time.random().fork("host " + lives).nextLong())
+                            .seed(time.random().fork("host " + processCount).nextLong())
                             .coreThreads(2)
                             .applyThreads(1)
                             .options(options)
-                            .listener(BothListeners.of(safety.listener(node), listener))
+                            .listener(CompositeListener.of(safety.listener(node), listener))
                             .start();
             machine.host = host;
             return host;
@@ -140,7 +147,7 @@ final class SimulatedWorld implements World {
         }
     }
 
-    /** The machine loses its power, which is worse than what SIGKILL does. */
+    /** Simulates a power loss, which is harsher than SIGKILL. */
     @Override
     public void kill(NodeId node, RaftHost host) {
         thread.enter();
@@ -165,7 +172,7 @@ final class SimulatedWorld implements World {
     }
 
     @Override
-    public void mend(NodeId one, NodeId other) {
+    public void heal(NodeId one, NodeId other) {
         network.mend(one, other);
         network.mend(other, one);
     }
@@ -181,8 +188,8 @@ final class SimulatedWorld implements World {
     }
 
     @Override
-    public boolean waitUntil(BooleanSupplier done, Duration patience) {
-        return thread.passUntil(done, patience.toNanos());
+    public boolean waitUntil(BooleanSupplier done, Duration timeout) {
+        return thread.passUntil(done, timeout.toNanos());
     }
 
     @Override
@@ -209,9 +216,7 @@ final class SimulatedWorld implements World {
         }
     }
 
-    /**
-     * A host that is closed ends all that waits for it, well or not; the test fails all the same.
-     */
+    /** Closes all hosts to release a blocked test. The test still fails. */
     private void stuck() {
         isStuck = true;
         for (Machine machine : machines.values()) {
@@ -227,13 +232,13 @@ final class SimulatedWorld implements World {
     }
 
     @Override
-    public @Nullable String complaint() {
+    public @Nullable String misuse() {
         return isStuck ? TestThread.STUCK : null;
     }
 
     @Override
-    public String evidence() {
-        return "it ran with the seed " + seed + ", and at last this happened:\n" + time.recent();
+    public String diagnostics() {
+        return "the simulation ran with the seed " + seed + "; last events:\n" + time.recent();
     }
 
     @Override

@@ -5,29 +5,33 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Lets one node after the other fail for a while. */
-final class Disturbance {
+/** Kills or isolates one random node at a time and restores it after a random delay. */
+final class RandomFaults {
     private static final long LEAST_MILLIS = 100;
     private static final long MOST_MILLIS = 4_000;
 
     private final RaftCluster cluster;
-    private final World world;
+    private final Environment environment;
     private final RandomGenerator random;
-    private final Complaints complaints;
+    private final DeferredFailures complaints;
     private @Nullable String victim;
     private boolean killed;
     private boolean over;
 
-    Disturbance(RaftCluster cluster, World world, RandomGenerator random, Complaints complaints) {
+    RandomFaults(
+            RaftCluster cluster,
+            Environment environment,
+            RandomGenerator random,
+            DeferredFailures complaints) {
         this.cluster = cluster;
-        this.world = world;
+        this.environment = environment;
         this.random = random;
         this.complaints = complaints;
     }
 
-    /** Does something after a while, and goes on so. */
+    /** Schedules the next step, which reschedules itself. */
     void later() {
-        world.later(
+        environment.later(
                 Duration.ofMillis(LEAST_MILLIS + random.nextLong(MOST_MILLIS - LEAST_MILLIS)),
                 this::turn);
     }
@@ -38,21 +42,21 @@ final class Disturbance {
         }
         try {
             if (victim == null) {
-                strike();
+                inject();
             } else {
-                mend();
+                heal();
             }
-        } catch (RuntimeException | Error e) { // on a thread that tells nobody
+        } catch (RuntimeException | Error e) { // would go unreported on this thread
             Throwable cause = e.getCause();
             complaints.add(
-                    "a node could not fail and come back: "
+                    "disturb() could not stop or restore a node: "
                             + e
                             + (cause == null ? "" : "; " + cause));
         }
         later();
     }
 
-    private void strike() {
+    private void inject() {
         List<String> running = cluster.running();
         if (running.isEmpty()) {
             return;
@@ -67,13 +71,13 @@ final class Disturbance {
         }
     }
 
-    /** Does nothing more; what it has done stays. */
+    /** Stops injecting faults without undoing the current one. */
     synchronized void end() {
         over = true;
     }
 
-    /** Brings back whom it let fail. */
-    synchronized void mend() {
+    /** Restarts or reconnects the affected node. */
+    synchronized void heal() {
         String node = victim;
         if (node != null && killed) {
             cluster.start(node);
