@@ -1,5 +1,5 @@
-/** What a host measures, registered with Micrometer. */
-// Micrometer is no named module, and a user of this one gives it a registry.
+/** Publishes Lockstep's metrics to Micrometer. */
+// Micrometer is an automatic module, and its MeterRegistry is part of this module's API.
 @SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
 module dev.lockstep.raft.metrics.micrometer {
     requires transitive dev.lockstep.raft.core;

@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** What is measured of one group, or of all of them together. */
+/** The meters of one group, or of all groups if group tags are disabled. */
 final class GroupMeters {
     private final Registered registered;
     final Timer commit;
@@ -40,10 +40,10 @@ final class GroupMeters {
     private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
     private final Map<String, Counter> refused = new ConcurrentHashMap<>();
 
-    /** Null as long as they aren't known, and where several groups are measured together. */
+    /** Null until the members are known, and if the meters are shared by all groups. */
     private volatile @Nullable Set<NodeId> members;
 
-    /** What a leader here sends to one other host. */
+    /** The meters for replication to one peer. */
     static final class Peer {
         final Timer acknowledgement;
         final Counter entries;
@@ -54,28 +54,40 @@ final class GroupMeters {
             acknowledgement =
                     registered.timer(
                             "lockstep.ack",
-                            "From sending entries until the follower has them on disk",
+                            "Time from sending entries until the follower "
+                                    + "acknowledges them as durable",
                             "peer",
                             peer);
             entries = registered.counter("lockstep.sent.entries", "Entries sent", "peer", peer);
-            bytes = registered.counter("lockstep.sent.bytes", "Their bytes", "peer", peer);
+            bytes = registered.counter("lockstep.sent.bytes", "Entry bytes sent", "peer", peer);
             snapshotBytes =
                     registered.counter(
-                            "lockstep.snapshot.sent.bytes", "Parts of snapshots", "peer", peer);
+                            "lockstep.snapshot.sent.bytes", "Snapshot bytes sent", "peer", peer);
         }
     }
 
     GroupMeters(Registered registered) {
         this.registered = registered;
-        commit = registered.timer("lockstep.commit", "From a leader's log to its commit");
-        applyWait = registered.timer("lockstep.apply.wait", "Until the state machine is free");
-        apply = registered.timer("lockstep.apply", "A batch in the state machine");
-        applied = registered.summary("lockstep.apply.entries", "entries", "Entries in a batch");
-        completion = registered.timer("lockstep.completion", "What depends on a client's future");
-        proposal = registered.timer("lockstep.proposal", "From the call to the end of its future");
-        unknown = registered.counter("lockstep.proposals.unknown", "Outcome unknown");
-        elections = registered.counter("lockstep.elections", "Campaigns of this host");
-        String changes = "Leaderships that this host has heard of";
+        commit = registered.timer("lockstep.commit", "Time from append to commit on the leader");
+        applyWait =
+                registered.timer(
+                        "lockstep.apply.wait", "Time that a batch waits for the apply thread");
+        apply = registered.timer("lockstep.apply", "Time to apply a batch");
+        applied =
+                registered.summary(
+                        "lockstep.apply.entries", "entries", "Entries per applied batch");
+        completion =
+                registered.timer(
+                        "lockstep.completion",
+                        "Time to complete a proposal's future and run its callbacks");
+        proposal =
+                registered.timer("lockstep.proposal", "End-to-end latency of successful proposals");
+        unknown =
+                registered.counter(
+                        "lockstep.proposals.unknown",
+                        "Proposals that failed with an unknown outcome");
+        elections = registered.counter("lockstep.elections", "Elections started by this host");
+        String changes = "Leader changes observed by this host";
         wonHere = registered.counter("lockstep.leaderships", changes, "here", "true");
         wonElsewhere = registered.counter("lockstep.leaderships", changes, "here", "false");
         snapshotsTaken = snapshots("taken");
@@ -87,15 +99,15 @@ final class GroupMeters {
         return registered.counter("lockstep.snapshots", "Snapshots", "event", event);
     }
 
-    /** Measures what concerns another member; what comes late of one that has left is nobody's. */
-    void ofPeer(NodeId node, Consumer<Peer> what) {
+    /** Drops late measurements of a peer that is no longer a member. */
+    void ofPeer(NodeId node, Consumer<Peer> action) {
         Set<NodeId> known = members;
         if (known == null || known.contains(node)) {
-            what.accept(peers.computeIfAbsent(node, first -> new Peer(registered, first.value())));
+            action.accept(peers.computeIfAbsent(node, key -> new Peer(registered, key.value())));
         }
     }
 
-    /** Of one group: who has left it takes its meters along. */
+    /** Removes the meters of peers that have left the group. */
     void membersAre(Set<NodeId> nodes) {
         members = nodes;
         for (NodeId node : List.copyOf(peers.keySet())) {
@@ -110,31 +122,36 @@ final class GroupMeters {
     void refused(String reason) {
         refused.computeIfAbsent(
                         reason,
-                        first ->
+                        key ->
                                 registered.counter(
                                         "lockstep.proposals.refused",
-                                        "Surely not done",
+                                        "Proposals that failed without taking effect",
                                         "reason",
-                                        first))
+                                        key))
                 .increment();
     }
 
-    /** Of one group. */
+    /** Registers the gauges of one group. */
     void gauges(RaftHost host, GroupId id) {
-        of(host, id, "lockstep.group.term", "The latest seen", GroupStatus::term);
+        of(host, id, "lockstep.group.term", "Current term", GroupStatus::term);
         of(
                 host,
                 id,
                 "lockstep.group.leads",
-                "1 while this host leads it",
+                "1 if this host is the leader",
                 status -> status.role() == Role.LEADER ? 1 : 0);
-        of(host, id, "lockstep.group.last", "The log's last index", GroupStatus::lastIndex);
-        of(host, id, "lockstep.group.committed", "Known to be committed", GroupStatus::commit);
-        of(host, id, "lockstep.group.applied", "Seen by the state machine", GroupStatus::applied);
-        of(host, id, "lockstep.group.snapshot", "In the newest snapshot", GroupStatus::snapshot);
+        of(host, id, "lockstep.group.last", "Last log index", GroupStatus::lastIndex);
+        of(host, id, "lockstep.group.committed", "Commit index", GroupStatus::commit);
+        of(host, id, "lockstep.group.applied", "Applied index", GroupStatus::applied);
+        of(
+                host,
+                id,
+                "lockstep.group.snapshot",
+                "Last index in the latest snapshot",
+                GroupStatus::snapshot);
         registered.gauge(
                 "lockstep.group.lag",
-                "Entries that the slowest other replica isn't known to hold, when this was read last",
+                "Entries that the slowest peer has not acknowledged, as of the previous scrape",
                 new Lag(host, id)::read);
     }
 
@@ -154,7 +171,8 @@ final class GroupMeters {
     }
 
     /**
-     * A report takes a turn of the event loop, for which no reader waits: each asks for the next.
+     * Returns the previous value and requests a new one, so that a scrape never waits for the core
+     * loop.
      */
     private static final class Lag {
         private final RaftHost host;
@@ -173,12 +191,12 @@ final class GroupMeters {
             }
             CompletableFuture<Void> unused =
                     group.report()
-                            .thenApply((Function<GroupReport, Double>) Lag::most)
+                            .thenApply((Function<GroupReport, Double>) Lag::maxLag)
                             .thenAccept(now -> last = now);
             return last;
         }
 
-        private static double most(GroupReport report) {
+        private static double maxLag(GroupReport report) {
             return report.peers().stream().mapToLong(PeerProgress::lagEntries).max().orElse(0);
         }
     }

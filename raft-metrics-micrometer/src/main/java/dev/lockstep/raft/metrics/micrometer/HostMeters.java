@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
 
-/** What is measured of the host as a whole. */
+/** The host-wide meters. */
 final class HostMeters {
     private final Registered registered;
     final Timer mailbox;
@@ -25,61 +25,71 @@ final class HostMeters {
 
     HostMeters(Registered registered) {
         this.registered = registered;
-        mailbox = registered.timer("lockstep.mailbox.wait", "Until the event loop comes to a task");
-        batch = registered.timer("lockstep.batch", "One turn of the event loop");
+        mailbox =
+                registered.timer("lockstep.mailbox.wait", "Time that a task waits for a core loop");
+        batch = registered.timer("lockstep.batch", "Time for a core loop to process a batch");
         replicas =
                 registered.summary(
-                        "lockstep.batch.replicas", "replicas", "Replicas with effects in a turn");
-        logWait = registered.timer("lockstep.log.wait", "Until the log is free for a write");
-        logWrite = registered.timer("lockstep.log.write", "To append and sync");
-        logWrites = registered.summary("lockstep.log.writes", "writes", "Writes that share a sync");
-        logBytes = registered.summary("lockstep.log.bytes", "bytes", "Entries' bytes in a sync");
+                        "lockstep.batch.replicas", "replicas", "Replicas with work per batch");
+        logWait =
+                registered.timer("lockstep.log.wait", "Time that a write waits for the log thread");
+        logWrite =
+                registered.timer("lockstep.log.write", "Time to append and sync a batch of writes");
+        logWrites = registered.summary("lockstep.log.writes", "writes", "Writes per sync");
+        logBytes = registered.summary("lockstep.log.bytes", "bytes", "Entry bytes per sync");
     }
 
-    /** Counts one of a kind that shows up when it first happens. */
+    /** Increments a counter, registering it on first use. */
     void count(String name, String description, String tag, String value) {
         counters.computeIfAbsent(
                         name + ' ' + value,
-                        first -> registered.counter(name, description, tag, value))
+                        key -> registered.counter(name, description, tag, value))
                 .increment();
     }
 
     void gauges(RaftHost host) {
-        of(host, "lockstep.groups", "Open, or being opened", HostStatus::groups);
-        of(host, "lockstep.groups.led", "Led by this host", HostStatus::led);
-        of(host, "lockstep.groups.stopped", "Stopped for good", HostStatus::stopped);
+        of(host, "lockstep.groups", "Groups that are open or opening", HostStatus::groups);
+        of(host, "lockstep.groups.led", "Groups led by this host", HostStatus::led);
+        of(
+                host,
+                "lockstep.groups.stopped",
+                "Groups that have halted or failed to open",
+                HostStatus::stopped);
         of(
                 host,
                 "lockstep.peers.connected",
-                "Hosts that messages can be sent to",
+                "Connected peers",
                 status -> status.connectedPeers().size());
         of(
                 host,
                 "lockstep.mailbox.depth",
-                "Tasks that wait for the event loop",
+                "Tasks waiting for a core loop",
                 HostStatus::mailboxDepth);
         of(
                 host,
                 "lockstep.log.queue",
-                "Writes that are not known to be durable",
+                "Writes that are not yet durable",
                 HostStatus::logQueueDepth);
         registered.gauge(
                 "lockstep.log.unsynced.seconds",
-                "For how long the oldest of them has waited",
+                "Age of the oldest write that is not yet durable",
                 () -> host.status().oldestUnsynced().toNanos() / 1e9);
         of(
                 host,
                 "lockstep.disk.writable",
-                "1 while entries can be written",
+                "1 if the disk accepts entries",
                 status ->
                         status.disk() == HostStatus.Disk.WRITABLE
                                         || status.disk() == HostStatus.Disk.AT_BOUND
                                 ? 1
                                 : 0);
-        registered.gauge("lockstep.live", "1 while it lives", () -> host.health().isLive() ? 1 : 0);
+        registered.gauge(
+                "lockstep.live",
+                "1 if the liveness check passes",
+                () -> host.health().isLive() ? 1 : 0);
         registered.gauge(
                 "lockstep.ready",
-                "1 while it may be sent work",
+                "1 if the readiness check passes",
                 () -> host.health().isReady() ? 1 : 0);
         sums(host);
     }
@@ -88,27 +98,27 @@ final class HostMeters {
         sum(
                 host,
                 "lockstep.proposals.pending",
-                "Proposals whose outcome isn't known yet",
+                "Proposals awaiting an outcome",
                 status -> status.backlog().pendingProposals());
         sum(
                 host,
                 "lockstep.pending.bytes",
-                "Of those, and of reads",
+                "Bytes of pending proposals and reads",
                 status -> status.backlog().pendingBytes());
         sum(
                 host,
                 "lockstep.uncommitted.bytes",
-                "Appended by leaders here and not committed",
+                "Bytes appended by local leaders and not yet committed",
                 status -> status.backlog().uncommittedBytes());
         sum(
                 host,
                 "lockstep.unapplied.bytes",
-                "Committed and not answered by state machines",
+                "Bytes committed and not yet applied",
                 status -> status.backlog().unappliedBytes());
         sum(
                 host,
                 "lockstep.unapplied.entries",
-                "Known to be committed and not applied",
+                "Entries committed and not yet applied",
                 status -> status.commit() - status.applied());
     }
 

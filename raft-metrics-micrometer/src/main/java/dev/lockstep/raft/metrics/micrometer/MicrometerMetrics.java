@@ -17,17 +17,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers what one host measures, with the tag {@code node} and, unless there are very many of
- * them, {@code group}. Give it to the host's builder, and the host to {@link #bind} for the gauges:
+ * Publishes one host's metrics to a Micrometer registry. Pass an instance to the host's builder,
+ * then call {@link #bind} to register the gauges:
  *
  * <pre>{@code
  * MicrometerMetrics metrics = MicrometerMetrics.builder(registry, "n1").build();
- * RaftHost host = RaftHost.builder()....metrics(metrics).start();
+ * RaftHost host = hostBuilder.metrics(metrics).start();
  * metrics.bind(host);
  * }</pre>
  *
- * <p>All its meters begin with {@code lockstep.}; docs/operations.md lists them. A group's are gone
- * when it is closed, and all are when the host is.
+ * <p>Meter names start with {@code lockstep.} and are listed in {@code docs/reference/metrics.md}.
+ * Every meter has a {@code node} tag, and by default a group's meters have a {@code group} tag.
+ * Meters are removed when their group or host closes.
+ *
+ * <p>This class is thread-safe.
  */
 public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     private final MeterRegistry registry;
@@ -37,10 +40,10 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     private final Registered ofHost;
     private final HostMeters host;
 
-    /** With tags of groups those of each, else none. */
+    /** Empty if group tags are disabled. */
     private final Map<GroupId, GroupMeters> groups = new ConcurrentHashMap<>();
 
-    /** Without tags of groups those of all; else null. */
+    /** The meters shared by all groups if group tags are disabled, otherwise null. */
     private final @Nullable GroupMeters allGroups;
 
     private volatile @Nullable RaftHost bound;
@@ -57,13 +60,20 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     }
 
     /**
-     * @param node the host's name, which becomes a tag
+     * Returns a new builder.
+     *
+     * @param registry the registry, which the caller continues to own
+     * @param node the value of the {@code node} tag
      */
     public static Builder builder(MeterRegistry registry, String node) {
         return new Builder(registry, node);
     }
 
-    /** Registers the gauges of a host that was started with these metrics. Once. */
+    /**
+     * Registers the gauges. Call this method once.
+     *
+     * @param started the host that was started with these metrics
+     */
     public void bind(RaftHost started) {
         bound = started;
         host.gauges(started);
@@ -72,7 +82,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         }
     }
 
-    /** Unregisters everything; closing the host does so too. */
+    /** Removes all of this host's meters from the registry. Closing the host also does this. */
     @Override
     public void close() {
         closed = true;
@@ -83,19 +93,19 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
 
     @Override
     public void groupOpened(GroupId group) {
-        RaftHost on = bound;
+        RaftHost boundHost = bound;
         if (tagsGroups && !closed) {
             GroupMeters meters =
                     groups.computeIfAbsent(
                             group,
-                            first ->
+                            key ->
                                     new GroupMeters(
                                             new Registered(
                                                     registry,
-                                                    tags.and("group", first.name()),
+                                                    tags.and("group", key.name()),
                                                     histograms)));
-            if (on != null) {
-                meters.gauges(on, group);
+            if (boundHost != null) {
+                meters.gauges(boundHost, group);
             }
         }
     }
@@ -113,19 +123,19 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         close();
     }
 
-    /** What comes late of a group that is closed is nobody's. */
-    private void of(GroupId group, Consumer<GroupMeters> what) {
+    /** Drops late measurements of a closed group. */
+    private void of(GroupId group, Consumer<GroupMeters> action) {
         GroupMeters meters = allGroups == null ? groups.get(group) : allGroups;
         if (meters != null) {
-            what.accept(meters);
+            action.accept(meters);
         }
     }
 
-    private void ofPeer(GroupId group, NodeId peer, Consumer<GroupMeters.Peer> what) {
-        of(group, to -> to.ofPeer(peer, what));
+    private void ofPeer(GroupId group, NodeId peer, Consumer<GroupMeters.Peer> action) {
+        of(group, target -> target.ofPeer(peer, action));
     }
 
-    // ---- what the host tells ----
+    // ---- measurements ----
 
     @Override
     public void mailboxWaited(long nanos) {
@@ -148,22 +158,22 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
 
     @Override
     public void acknowledged(GroupId group, NodeId peer, long nanos) {
-        ofPeer(group, peer, to -> to.acknowledgement.record(nanos, TimeUnit.NANOSECONDS));
+        ofPeer(group, peer, target -> target.acknowledgement.record(nanos, TimeUnit.NANOSECONDS));
     }
 
     @Override
     public void committed(GroupId group, long nanos) {
-        of(group, to -> to.commit.record(nanos, TimeUnit.NANOSECONDS));
+        of(group, target -> target.commit.record(nanos, TimeUnit.NANOSECONDS));
     }
 
     @Override
     public void applied(GroupId group, long waitNanos, long nanos, int entries) {
         of(
                 group,
-                to -> {
-                    to.applyWait.record(waitNanos, TimeUnit.NANOSECONDS);
-                    to.apply.record(nanos, TimeUnit.NANOSECONDS);
-                    to.applied.record(entries);
+                target -> {
+                    target.applyWait.record(waitNanos, TimeUnit.NANOSECONDS);
+                    target.apply.record(nanos, TimeUnit.NANOSECONDS);
+                    target.applied.record(entries);
                 });
     }
 
@@ -171,20 +181,20 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     public void completed(GroupId group, long nanos, long totalNanos) {
         of(
                 group,
-                to -> {
-                    to.completion.record(nanos, TimeUnit.NANOSECONDS);
-                    to.proposal.record(totalNanos, TimeUnit.NANOSECONDS);
+                target -> {
+                    target.completion.record(nanos, TimeUnit.NANOSECONDS);
+                    target.proposal.record(totalNanos, TimeUnit.NANOSECONDS);
                 });
     }
 
     @Override
-    public void proposalRefused(GroupId group, NotDone.Reason why) {
-        of(group, to -> to.refused(why.name()));
+    public void proposalRefused(GroupId group, NotDone.Reason reason) {
+        of(group, target -> target.refused(reason.name()));
     }
 
     @Override
     public void proposalUnknown(GroupId group) {
-        of(group, to -> to.unknown.increment());
+        of(group, target -> target.unknown.increment());
     }
 
     @Override
@@ -192,40 +202,40 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         ofPeer(
                 group,
                 peer,
-                to -> {
-                    to.entries.increment(entries);
-                    to.bytes.increment((double) bytes);
+                target -> {
+                    target.entries.increment(entries);
+                    target.bytes.increment((double) bytes);
                 });
     }
 
     @Override
     public void snapshotSent(GroupId group, NodeId peer, long bytes) {
-        ofPeer(group, peer, to -> to.snapshotBytes.increment((double) bytes));
+        ofPeer(group, peer, target -> target.snapshotBytes.increment((double) bytes));
     }
 
     @Override
     public void snapshotTaken(GroupId group) {
-        of(group, to -> to.snapshotsTaken.increment());
+        of(group, target -> target.snapshotsTaken.increment());
     }
 
     @Override
     public void snapshotFailed(GroupId group) {
-        of(group, to -> to.snapshotsFailed.increment());
+        of(group, target -> target.snapshotsFailed.increment());
     }
 
     @Override
     public void snapshotInstalled(GroupId group) {
-        of(group, to -> to.snapshotsInstalled.increment());
+        of(group, target -> target.snapshotsInstalled.increment());
     }
 
     @Override
     public void electionBegun(GroupId group) {
-        of(group, to -> to.elections.increment());
+        of(group, target -> target.elections.increment());
     }
 
     @Override
-    public void leadershipChanged(GroupId group, boolean here) {
-        of(group, to -> (here ? to.wonHere : to.wonElsewhere).increment());
+    public void leadershipChanged(GroupId group, boolean local) {
+        of(group, target -> (local ? target.wonHere : target.wonElsewhere).increment());
     }
 
     @Override
@@ -238,7 +248,7 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
 
     @Override
     public void faulted(Fault.Code code) {
-        host.count("lockstep.faults", "Faults told", "code", code.name());
+        host.count("lockstep.faults", "Faults reported", "code", code.name());
     }
 
     @Override
@@ -248,10 +258,10 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
 
     @Override
     public void loopStalled(String loop) {
-        host.count("lockstep.loop.stalls", "Loops found blocked", "loop", loop);
+        host.count("lockstep.loop.stalls", "Loop stalls detected", "loop", loop);
     }
 
-    /** Collects how to register. */
+    /** Configures {@link MicrometerMetrics}. Builders are not thread-safe. */
     public static final class Builder {
         private final MeterRegistry registry;
         private final String node;
@@ -264,8 +274,8 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         }
 
         /**
-         * All groups share their meters, and have no gauges of their own: for very many groups,
-         * each of which would have some thirty time series.
+         * Aggregates all groups into shared meters and omits per-group gauges. Use this on hosts
+         * with many groups. By default, each group has about thirty meters of its own.
          */
         public Builder withoutGroupTag() {
             tagsGroups = false;
@@ -274,13 +284,15 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
 
         /**
          * Publishes histogram buckets: 25 µs to 10 s for times, 1 to 1,024 for batch sizes, and 256
-         * B to 16 MiB for bytes. Use a {@code MeterFilter} to set other bounds.
+         * B to 16 MiB for bytes. Use a {@code MeterFilter} to set other bounds. Default: no
+         * buckets.
          */
         public Builder histograms() {
             histograms = true;
             return this;
         }
 
+        /** Creates the metrics and registers the host's timers and summaries. */
         public MicrometerMetrics build() {
             return new MicrometerMetrics(this);
         }

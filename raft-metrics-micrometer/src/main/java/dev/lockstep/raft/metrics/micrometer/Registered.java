@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
-/** Meters with the same tags, which come and go together. */
+/** A set of meters that share tags and are removed together. */
 final class Registered {
     /**
      * From a hand-off between threads to the default request timeout, and densest where syncs and
@@ -54,11 +54,11 @@ final class Registered {
         this.histograms = histograms;
     }
 
-    Timer timer(String name, String description, String... more) {
-        return kept(
+    Timer timer(String name, String description, String... extraTags) {
+        return track(
                 Timer.builder(name)
                         .description(description)
-                        .tags(tags.and(more))
+                        .tags(tags.and(extraTags))
                         .serviceLevelObjectives(histograms ? TIME_BUCKETS : null)
                         .register(registry));
     }
@@ -72,21 +72,21 @@ final class Registered {
         if (histograms) {
             builder.serviceLevelObjectives(unit.equals("bytes") ? BYTE_BUCKETS : COUNT_BUCKETS);
         }
-        return kept(builder.register(registry));
+        return track(builder.register(registry));
     }
 
-    Counter counter(String name, String description, String... more) {
-        return kept(
+    Counter counter(String name, String description, String... extraTags) {
+        return track(
                 Counter.builder(name)
                         .description(description)
-                        .tags(tags.and(more))
+                        .tags(tags.and(extraTags))
                         .register(registry));
     }
 
-    /** The registry would forget a value that nobody else refers to. */
+    /** Holds the supplier strongly, because it would otherwise be garbage collected. */
     void gauge(String name, String description, Supplier<Number> value) {
         Gauge unused =
-                kept(
+                track(
                         Gauge.builder(name, value)
                                 .description(description)
                                 .tags(tags)
@@ -94,22 +94,22 @@ final class Registered {
                                 .register(registry));
     }
 
-    private <M extends Meter> M kept(M meter) {
+    private <M extends Meter> M track(M meter) {
         meters.add(meter);
-        if (removed) { // too late: nobody would remove it
+        if (removed) { // registered after removeAll
             Meter unused = registry.remove(meter);
         }
         return meter;
     }
 
-    void remove(Meter... some) {
-        for (Meter meter : some) {
+    void remove(Meter... obsolete) {
+        for (Meter meter : obsolete) {
             meters.remove(meter);
             Meter unused = registry.remove(meter);
         }
     }
 
-    /** For good. */
+    /** Removes all meters, including any that are registered later. */
     void removeAll() {
         removed = true;
         for (Meter meter : meters) {

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -15,17 +16,21 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
+import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -202,6 +207,37 @@ class MicrometerMetricsTest {
     }
 
     @Test
+    void referencePageListsEveryMeterWithItsTypeAndTags() throws Exception {
+        start(true);
+        // These meters are registered on first use.
+        MicrometerMetrics first = metrics.get(0);
+        first.entriesSent(groups.get(0).id(), NodeId.of("n2"), 1, 1);
+        first.proposalRefused(groups.get(0).id(), NotDone.Reason.TOO_LARGE);
+        first.faulted(Fault.Code.BUG);
+        first.peerRefused(Fault.Code.WRONG_PEER);
+        first.loopStalled("log");
+
+        List<String> documented =
+                Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
+                        .filter(line -> line.startsWith("| `lockstep."))
+                        .map(line -> line.replace("`", "").split(" *\\| *", -1))
+                        .map(cells -> cells[1] + " " + cells[2] + " [" + cells[3] + "]")
+                        .toList();
+        assertThat(
+                        registries.get(0).getMeters().stream()
+                                .map(meter -> describe(meter.getId()))
+                                .distinct())
+                .containsExactlyInAnyOrderElementsOf(documented);
+    }
+
+    private static String describe(Meter.Id id) {
+        String type = id.getType().name().toLowerCase(Locale.ROOT).replace("distribution_", "");
+        List<String> tags =
+                id.getTags().stream().map(Tag::getKey).filter(key -> !key.equals("node")).toList();
+        return id.getName() + " " + type + " " + tags;
+    }
+
+    @Test
     void theLagOfTheSlowestReplicaShows() throws Exception {
         start(true);
         int leader = leader();
@@ -212,7 +248,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
-    void whoLeavesTheGroupTakesItsMetersAlong() throws Exception {
+    void metersOfARemovedMemberAreUnregistered() throws Exception {
         start(true);
         int leader = leader();
         MeterRegistry here = registries.get(leader);
@@ -275,7 +311,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
-    void whoClosesTheMetricsOfARunningHostSeesNothingComeBack() throws Exception {
+    void closedMetricsRegisterNoNewMeters() throws Exception {
         start(true);
         metrics.get(0).close();
         propose(0, 3);
