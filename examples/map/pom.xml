@@ -13,7 +13,7 @@
     <artifactId>example-map</artifactId>
 
     <name>Lockstep example: map</name>
-    <description>A replicated map with sessions, snapshots and members that come and go, in one file.</description>
+    <description>A replicated map with sessions, snapshots and membership changes, in one file.</description>
 
     <dependencies>
         <dependency>

@@ -18,18 +18,18 @@ final class Counter implements StateMachine {
 
     @Override
     public Payload apply(Command command) { // deterministic, in log order, on every replica
-        // A command at which this throws would halt them all, so bad input counts nothing.
+        // An exception here would stop every replica, so invalid input adds nothing.
         value += command.payload().size() == Long.BYTES ? command.payload().asLong() : 0;
         return Payload.of(value);
     }
 
     @Override
-    public Payload query(Payload question) {
+    public Payload query(Payload query) {
         return Payload.of(value);
     }
 
     @Override
-    public SnapshotSource snapshot() { // taken at once, written later while applying goes on
+    public SnapshotSource snapshot() { // captures the state; another thread writes it later
         long frozen = value;
         return out -> out.writeLong(frozen);
     }
@@ -50,12 +50,12 @@ final class Counter implements StateMachine {
                         .transport(NettyTransport.plaintext())
                         .start()) {
             RaftGroup counter = host.open("counter", new Counter());
-            counter.awaitLeader().join(); // the first time it takes all three
-            // Durable on a majority:
+            counter.awaitLeader().join(); // the first start needs all three nodes
+            // Completes when the command is durable on a majority and applied.
             long after = counter.propose(Payload.of(1)).join().asLong();
             System.out.println(node + " counted to " + after);
             while (true) {
-                // What all have counted, on any replica:
+                // Linearizable on any node: sees every acknowledged write.
                 long seen = counter.read(Payload.EMPTY).join().asLong();
                 System.out.println(node + " sees " + seen);
                 Thread.sleep(1000);

@@ -7,10 +7,14 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import dev.lockstep.raft.testkit.cluster.RaftClusterTest;
 import dev.lockstep.raft.testkit.cluster.ReplicatedGroup;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 
 class CounterTest {
     @RaftClusterTest(nodes = 3)
-    void countsOnWhenItsLeaderDies(RaftCluster cluster) {
+    void countSurvivesLeaderFailure(RaftCluster cluster) {
         ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
         counter.onLeader().propose(Payload.of(5)).join();
         cluster.kill(counter.leader());
@@ -19,7 +23,7 @@ class CounterTest {
     }
 
     @RaftClusterTest(nodes = 3)
-    void theCountOutlivesItsProcesses(RaftCluster cluster) {
+    void countSurvivesFullRestart(RaftCluster cluster) {
         ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
         counter.on("n1").propose(Payload.of(5)).join();
         cluster.nodes().forEach(cluster::kill);
@@ -28,7 +32,7 @@ class CounterTest {
     }
 
     @RaftClusterTest(nodes = 3, simulated = true)
-    void allCountTogether(RaftCluster cluster) {
+    void everyNodeAcceptsWrites(RaftCluster cluster) {
         ReplicatedGroup<Counter> counter = cluster.open("counter", Counter::new);
         for (int round = 0; round < 10; round++) {
             for (String node : cluster.nodes()) {
@@ -39,5 +43,11 @@ class CounterTest {
             RaftGroup replica = counter.on(node);
             assertThat(replica.read(Payload.EMPTY).join().asLong()).isEqualTo(30);
         }
+    }
+
+    @Test
+    void theProgramIsShort() throws IOException {
+        Path source = Path.of("src/main/java/dev/lockstep/examples/counter/Counter.java");
+        assertThat(Files.readAllLines(source)).hasSizeLessThanOrEqualTo(65);
     }
 }

@@ -24,12 +24,12 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map that all nodes share. Start it with n1, n2 and n3 as the argument, and with n4 whenever you
- * like: it joins. Then type "put KEY VALUE", "get KEY", "members" or "drop NODE".
+ * A replicated map. Start it three times, with n1, n2 and n3 as the argument; n4 can join at any
+ * time. Then type "put KEY VALUE", "get KEY", "members" or "drop NODE".
  */
 final class ReplicatedMap {
     private static final String PEERS = "n1=127.0.0.1:7101 n2=127.0.0.1:7102 n3=127.0.0.1:7103";
-    private static final String NEWCOMER = " n4=127.0.0.1:7104"; // only itself knows it yet
+    private static final String NEWCOMER = " n4=127.0.0.1:7104"; // only n4 needs this address
     private static final List<NodeId> FOUNDERS =
             List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
 
@@ -44,22 +44,22 @@ final class ReplicatedMap {
     }
 
     /**
-     * Returns the value before; an empty one is none. A key has no "=". In a session a command
-     * takes effect once, however often it has to be sent.
+     * Returns the previous value, or "" if there was none. An empty value removes the key, which
+     * must not contain "=". The session applies the command once, even if it is retried.
      */
     String put(String key, String value) {
         RaftSession open = session == null ? group.openSession().join() : session;
         session = open;
         try {
             return open.propose(Payload.of(key + "=" + value)).join().asString();
-        } catch (CompletionException e) { // NotDone, or OutcomeUnknown: then look what is there
+        } catch (CompletionException e) { // after OutcomeUnknown, read the key before retrying
             open.close();
             session = null;
             throw e;
         }
     }
 
-    /** Sees every change that anybody was told of before, on whichever node. */
+    /** Returns the value, including every write that any node has acknowledged. */
     String get(String key) {
         return group.read(Payload.of(key)).join().asString();
     }
@@ -72,7 +72,7 @@ final class ReplicatedMap {
         group.changeMembers(MembershipChange.builder().remove(node).build()).join();
     }
 
-    /** What each node holds. */
+    /** The state of one replica. */
     private static final class Entries implements StateMachine {
         private final Map<String, String> entries = new TreeMap<>();
 
@@ -95,7 +95,7 @@ final class ReplicatedMap {
         }
 
         @Override
-        public SnapshotSource snapshot() { // a copy, so that changes go on while it is written
+        public SnapshotSource snapshot() { // copies the map, since writes continue meanwhile
             Map<String, String> frozen = new TreeMap<>(entries);
             return out -> {
                 out.writeInt(frozen.size());

@@ -15,7 +15,7 @@ class ReplicatedMapTest {
             Path.of("src/main/java/dev/lockstep/examples/map/ReplicatedMap.java");
 
     @RaftClusterTest(nodes = 3)
-    void threeShareItOneDiesAndComesBackAndAFourthJoins(RaftCluster cluster) {
+    void mapSurvivesRestartAndMembershipChanges(RaftCluster cluster) {
         cluster.options(RaftOptions.defaults().with().keptLogBytes(0).build());
         ReplicatedMap first = new ReplicatedMap(cluster.host("n1"));
         ReplicatedMap second = new ReplicatedMap(cluster.host("n2"));
@@ -29,7 +29,7 @@ class ReplicatedMapTest {
         cluster.start("n1");
         assertThat(new ReplicatedMap(cluster.host("n1")).get("sea")).isEqualTo("North = cold");
 
-        // The log is cut behind it, so who comes later needs the snapshot, whoever leads.
+        // Compact every log, so that the new node needs a snapshot whichever node is the leader.
         cluster.nodes().forEach(node -> cluster.host(node).group("map").snapshot().join());
         ReplicatedMap fourth = new ReplicatedMap(cluster.host(cluster.add()));
         assertThat(fourth.get("sea")).isEqualTo("North = cold");
