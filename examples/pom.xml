@@ -19,6 +19,7 @@
     <modules>
         <module>counter</module>
         <module>map</module>
+        <module>guide</module>
         <module>kv</module>
     </modules>
 

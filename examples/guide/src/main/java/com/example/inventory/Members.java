@@ -1,0 +1,28 @@
+package com.example.inventory;
+
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+
+/** Samples of membership changes. */
+final class Members {
+    private Members() {}
+
+    static RaftGroup joinAsVoter(RaftHost host) {
+        RaftGroup group = host.join("inventory", new Inventory());
+        group.awaitVoter(host.identity().node()).join();
+        return group;
+    }
+
+    static void swap(RaftGroup group, String oldNode, String newNode) {
+        group.changeMembers(MembershipChange.builder().addVoter(newNode).build()).join();
+        group.awaitVoter(NodeId.of(newNode)).join();
+        group.changeMembers(MembershipChange.builder().remove(oldNode).build()).join();
+    }
+
+    static void replace(RaftGroup group, String node) {
+        group.changeMembers(MembershipChange.builder().replace(node).build()).join();
+        group.awaitVoter(NodeId.of(node)).join();
+    }
+}

@@ -1,0 +1,62 @@
+package com.example.inventory;
+
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.node.TypedGroup;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadLocalRandom;
+
+/** Samples of proposals, reads and retries. */
+final class Requests {
+    private Requests() {}
+
+    static CompletableFuture<String> addApples(RaftGroup group) {
+        Codec<String> text = Codec.of(Payload::of, Payload::asString);
+        TypedGroup<String, String> inventory = group.typed(text, text);
+        return inventory.propose("apple 5");
+    }
+
+    static Payload readOwnWrite(RaftGroup writer, RaftGroup reader) {
+        Stamped written = writer.proposeStamped(Payload.of("apple 5")).join();
+        return reader.read(Payload.of("apple"), ReadLevel.sequential(written.index())).join();
+    }
+
+    static Payload proposeWithBackoff(RaftGroup group, Payload command)
+            throws InterruptedException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return group.propose(command).join();
+            } catch (CompletionException e) {
+                if (attempt == 5 || !(RaftException.in(e) instanceof Overloaded overloaded)) {
+                    throw e;
+                }
+                long millis = overloaded.retryAfter().toMillis() + 1;
+                Thread.sleep(ThreadLocalRandom.current().nextLong(millis, 2 * millis));
+            }
+        }
+    }
+
+    static void restock(RaftGroup group, List<String> items) {
+        try (RaftSession session = group.openSession().join()) {
+            for (String item : items) {
+                session.propose(Payload.of(item + " 10")).join();
+            }
+        }
+    }
+
+    static Payload submit(RaftGroup group, SessionId session, long sequence, Payload command) {
+        long lowestUnanswered = sequence; // this client sends one command at a time
+        var numbered = new SessionCommand(session, sequence, lowestUnanswered, command);
+        return group.proposeOnce(numbered).join();
+    }
+}

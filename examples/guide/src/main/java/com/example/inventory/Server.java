@@ -1,0 +1,76 @@
+package com.example.inventory;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executors;
+
+/** One node. The argument is its HTTP port. POST / runs a command, and GET /ITEM reads. */
+public final class Server {
+    private Server() {}
+
+    public static void main(String[] args) throws IOException {
+        int port = Integer.parseInt(args[0]);
+        HostConfig config =
+                HostConfig.loader().file(Path.of("lockstep.properties")).environment().load();
+        var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+        HttpServer http = HttpServer.create(address, 0);
+
+        RaftHost host = config.hostBuilder().start();
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> close(host)));
+        RaftGroup group = host.open("inventory", new Inventory());
+        group.awaitReady().join();
+
+        http.createContext("/", exchange -> handle(exchange, group));
+        http.setExecutor(Executors.newFixedThreadPool(16));
+        http.start();
+        System.out.println(config.node() + " is ready on port " + port);
+    }
+
+    private static void handle(HttpExchange exchange, RaftGroup group) throws IOException {
+        try {
+            Payload result;
+            if (exchange.getRequestMethod().equals("POST")) {
+                byte[] command = exchange.getRequestBody().readNBytes(1024);
+                result = group.propose(Payload.copyOf(command)).join();
+            } else {
+                String item = exchange.getRequestURI().getPath().substring(1);
+                result = group.read(Payload.of(item)).join();
+            }
+            String text = result.asString();
+            respond(exchange, text.startsWith("error:") ? 400 : 200, text);
+        } catch (CompletionException e) {
+            // 503: nothing happened, so retry. 504: the command may have been applied.
+            int status = e.getCause() instanceof NotDone ? 503 : 504;
+            respond(exchange, status, String.valueOf(e.getCause()));
+        }
+    }
+
+    private static void respond(HttpExchange exchange, int status, String text) throws IOException {
+        try (exchange) {
+            byte[] body = (text + "\n").getBytes(UTF_8);
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+        }
+    }
+
+    private static void close(RaftHost host) {
+        try {
+            host.close(); // transfers leadership, so the others need no election timeout
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

@@ -1,0 +1,46 @@
+package com.example.inventory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Checks that the Java blocks of the manual are excerpts of sources that the build compiles. */
+class ManualSamplesTest {
+    private static final Path ROOT = Path.of("../..");
+    private static final Pattern BLOCK = Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL);
+
+    @Test
+    void everyJavaBlockIsCompiled() throws IOException {
+        String sources = unindent(read(".java", "examples/guide/src", "examples/counter/src"));
+        String manual = read(".md", "README.md", "docs/guides", "docs/operations");
+        List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
+
+        assertThat(blocks)
+                .isNotEmpty()
+                .filteredOn(block -> !sources.contains(unindent(block)))
+                .as("blocks that are in neither examples/guide nor examples/counter")
+                .isEmpty();
+    }
+
+    private static String unindent(String text) {
+        return text.replaceAll("(?m)^ +", "");
+    }
+
+    private static String read(String suffix, String... paths) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String path : paths) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(path))) {
+                for (Path file : files.filter(f -> f.toString().endsWith(suffix)).toList()) {
+                    text.append(Files.readString(file));
+                }
+            }
+        }
+        return text.toString();
+    }
+}
