@@ -1,11 +1,11 @@
 /**
  * The Raft protocol as a pure state machine, the runtime that drives it, and the application's API.
  */
-// The test kit and the tools, which alone may look inside, are built after this module.
+// The targets of the qualified exports are built after this module.
 @SuppressWarnings("module")
 module dev.lockstep.raft.core {
     requires org.slf4j;
-    // For who records; without it nothing is.
+    // Optional: without it, no flight recorder events are emitted.
     requires static jdk.jfr;
     requires static org.jspecify;
 
@@ -18,9 +18,5 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.core to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core.event to
-            dev.lockstep.raft.testkit;
-    exports dev.lockstep.raft.quorum to
-            dev.lockstep.raft.testkit;
-    exports dev.lockstep.raft.runtime to
             dev.lockstep.raft.testkit;
 }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.node;
 
-import dev.lockstep.raft.runtime.HostInsight;
+import dev.lockstep.raft.runtime.HostInspector;
 import java.util.List;
 
 /**
@@ -21,7 +21,7 @@ public record HostHealth(List<String> notLive, List<String> notReady) {
         notReady = List.copyOf(notReady);
     }
 
-    static HostHealth of(HostInsight.Verdict verdict) {
+    static HostHealth of(HostInspector.Health verdict) {
         return new HostHealth(verdict.notLive(), verdict.notReady());
     }
 

@@ -5,8 +5,8 @@ import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.model.Role;
-import dev.lockstep.raft.runtime.GroupHandle;
-import dev.lockstep.raft.runtime.HostInsight;
+import dev.lockstep.raft.runtime.HostInspector;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
 import java.util.List;
@@ -62,12 +62,12 @@ public record HostStatus(
         lastErrors = List.copyOf(lastErrors);
     }
 
-    static HostStatus of(HostIdentity identity, HostInsight insight) {
+    static HostStatus of(HostIdentity identity, HostInspector insight) {
         int led = 0;
         int stopped = 0;
         List<GroupHandle> groups = insight.groups();
         for (GroupHandle group : groups) {
-            Role role = group.view().part().role();
+            Role role = group.view().roleView().role();
             led += role == Role.LEADER ? 1 : 0;
             stopped += role == Role.HALTED ? 1 : 0;
         }
@@ -85,7 +85,7 @@ public record HostStatus(
                 insight.lastErrors());
     }
 
-    private static Disk diskOf(HostInsight insight) {
+    private static Disk diskOf(HostInspector insight) {
         LogRoom room = insight.logRoom();
         return insight.diskFailed()
                 ? Disk.FAILED

@@ -8,8 +8,8 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.GroupHandle;
-import dev.lockstep.raft.runtime.GroupView;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +63,7 @@ final class OpenGroup implements RaftGroup {
     @Override
     public GroupStatus status() {
         GroupView view = handle.view();
-        GroupView.Part part = view.part();
+        GroupView.RoleView part = view.roleView();
         ReplicaId leader = part.leader();
         return new GroupStatus(
                 node,

@@ -9,10 +9,10 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.runtime.GroupHandle;
 import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostRuntime;
-import dev.lockstep.raft.runtime.Threads;
+import dev.lockstep.raft.runtime.loop.Threads;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
@@ -69,7 +69,7 @@ public final class RaftHost implements AutoCloseable {
     /** Returns the groups that are open or opening on this host, in no particular order. */
     public List<RaftGroup> groups() {
         List<RaftGroup> open = new ArrayList<>();
-        runtime.insight().groups().forEach(handle -> open.add(groupOf(handle)));
+        runtime.inspector().groups().forEach(handle -> open.add(groupOf(handle)));
         return open;
     }
 
@@ -85,7 +85,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns this host's current status. Does not block, but visits every group. */
     public HostStatus status() {
-        return HostStatus.of(runtime.identity(), runtime.insight());
+        return HostStatus.of(runtime.identity(), runtime.inspector());
     }
 
     /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */
@@ -114,7 +114,7 @@ public final class RaftHost implements AutoCloseable {
      */
     public HostHealth health(long maxUnapplied, Predicate<String> required) {
         return HostHealth.of(
-                runtime.insight().health(maxUnapplied, group -> required.test(group.name())));
+                runtime.inspector().health(maxUnapplied, group -> required.test(group.name())));
     }
 
     /**

@@ -4,7 +4,13 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.runtime.Openings.Opened;
+import dev.lockstep.raft.runtime.GroupOpener.Request;
+import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.StateMachine;
@@ -18,12 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The groups of a host: which are open, and what the log keeps of the others. Any thread may call
- * it.
- */
+/** Opens, looks up and removes the groups of a host. Thread-safe. */
 public final class HostGroups {
-    /** By their keys. Changed here alone, under this one's lock. */
+    /** Open groups by key. Modified only by this class, under its lock. */
     private final Map<Long, GroupHandle> open;
 
     private final List<NodeId> nodes;
@@ -31,17 +34,16 @@ public final class HostGroups {
     private final SplittableRandom random;
     private final Callbacks callbacks;
     private final LogStore store;
-    private final LogWriter writer;
-    private final HostLoop first;
+    private final GroupCommitWriter writer;
+    private final CoreLoop first;
     private final EventLoop logLoop;
     private final EventLoop receiveLoop;
-    private final Placement placement;
-    private final Openings openings;
+    private final LoopPlacement placement;
+    private final GroupOpener opener;
 
-    /** Groups whose replicas are being taken from the log. */
-    private final Map<GroupId, Removal> removing = new TreeMap<>();
+    private final Map<GroupId, GroupRemoval> removing = new TreeMap<>();
 
-    /** Of all groups. */
+    /** The total over all groups. */
     private final LongAdder pendingBytes = new LongAdder();
 
     private boolean closed;
@@ -53,12 +55,12 @@ public final class HostGroups {
             SplittableRandom random,
             Callbacks callbacks,
             LogStore store,
-            LogWriter writer,
-            HostLoop first,
+            GroupCommitWriter writer,
+            CoreLoop first,
             EventLoop logLoop,
             EventLoop receiveLoop,
-            Placement placement,
-            Openings openings) {
+            LoopPlacement placement,
+            GroupOpener opener) {
         this.open = open;
         this.nodes = nodes;
         this.options = options;
@@ -70,67 +72,67 @@ public final class HostGroups {
         this.logLoop = logLoop;
         this.receiveLoop = receiveLoop;
         this.placement = placement;
-        this.openings = openings;
+        this.opener = opener;
     }
 
-    /** Null when it isn't open here. */
+    /** Returns the group, or null if it is not open. */
     public @Nullable GroupHandle group(GroupId group) {
         GroupHandle handle = open.get(group.key());
         return handle == null || !handle.group().equals(group) ? null : handle;
     }
 
     /**
-     * Opens a group's replica here. Returns before that is done; the handle may be used at once.
+     * Starts opening a replica. The returned handle can be used immediately.
      *
-     * @throws IllegalStateException when the group is open here already, or the host is closed
+     * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, StateMachine machine) {
         return open(group, nodes, machine);
     }
 
     /**
-     * Opens the replica of a group that others have founded, and has it become a voter.
+     * Opens a replica of an existing group and requests that it become a voter.
      *
-     * @throws IllegalArgumentException when there are no other peers
-     * @throws IllegalStateException when the group is open here already, or the host is closed
+     * @throws IllegalArgumentException if there are no other peers
+     * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle join(GroupId group, StateMachine machine) {
         NodeId self = store.identity().node();
         List<NodeId> others = nodes.stream().filter(node -> !node.equals(self)).toList();
         GroupHandle handle = open(group, others, machine);
-        new Joining(handle, self).ask();
+        new GroupJoiner(handle, self).request();
         return handle;
     }
 
     /** Opens a witness, which has no state machine. */
     public GroupHandle openWitness(GroupId group) {
-        return open(group, nodes, NoState.OF_A_WITNESS);
+        return open(group, nodes, WitnessStateMachine.INSTANCE);
     }
 
-    /** Opens a witness of a group that these nodes found. */
+    /** Opens a witness of a group with the given initial voters. */
     public GroupHandle openWitness(GroupId group, List<NodeId> founders) {
-        return open(group, founders, NoState.OF_A_WITNESS);
+        return open(group, founders, WitnessStateMachine.INSTANCE);
     }
 
     /**
-     * Opens the replica of a group that these nodes found.
+     * Opens a replica of a group with the given initial voters.
      *
-     * @throws IllegalArgumentException when a founder isn't among the peers, or there is none
-     * @throws IllegalStateException when the group is open here already, or the host is closed
+     * @throws IllegalArgumentException if the list is empty or names a node that is not a peer
+     * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, List<NodeId> founders, StateMachine machine) {
         if (founders.isEmpty() || !nodes.containsAll(founders)) {
             throw new IllegalArgumentException(
-                    "the founders of group "
+                    "the founders (initial voters) of group "
                             + group
-                            + " must be some of the peers "
+                            + " must be a non-empty subset of the peers "
                             + nodes
                             + ": "
                             + founders);
         }
         RaftOptions groupOptions = options.of(group);
         GroupHandle handle;
-        Placement.Place place;
+        LoopPlacement.Assignment assignment;
         long seed;
         synchronized (this) {
             if (closed) {
@@ -138,22 +140,22 @@ public final class HostGroups {
             }
             GroupHandle before = open.get(group.key());
             if (before != null) {
-                throw OpeningFaults.isOpen(group, before);
+                throw OpeningFaults.alreadyOpen(group, before);
             }
             if (removing.containsKey(group)) {
                 throw new IllegalStateException(
-                        "group " + group + " is just being removed from this host");
+                        "group " + group + " is being removed from this host");
             }
             seed = random.nextLong();
-            place = placement.hold(group);
-            // Ids of proposals begin anywhere, so that an answer to an earlier process isn't taken
-            // for one to this.
+            assignment = placement.acquire(group);
+            // Request IDs start at a random value, so that a reply sent to an earlier process
+            // matches no request of this one.
             handle =
                     new GroupHandle(
                             group,
-                            place.host,
+                            assignment.host,
                             groupOptions,
-                            place.apply,
+                            assignment.apply,
                             callbacks,
                             new PendingBytes(pendingBytes, open::size),
                             random.nextLong() >>> 1,
@@ -161,11 +163,11 @@ public final class HostGroups {
             open.put(group.key(), handle);
         }
         first.metrics().groupOpened(group);
-        openings.add(new Opened(group, founders, nodes, machine, handle, place.snapshot, seed));
+        opener.add(new Request(group, founders, nodes, machine, handle, assignment.snapshot, seed));
         return handle;
     }
 
-    /** What the log keeps of groups that aren't open here, by group. */
+    /** Returns the stored replicas that are not open, sorted by group. */
     public List<StoredReplica> unopened() {
         List<StoredReplica> kept = new ArrayList<>(store.replicas());
         kept.removeIf(replica -> open.containsKey(replica.group().key()));
@@ -173,14 +175,14 @@ public final class HostGroups {
     }
 
     /**
-     * Forgets the replica of a group that is closed here, or is being closed.
+     * Deletes the replica of a closed or closing group.
      *
-     * @param evenOfMember whether it matters not that the group counts on it
+     * @param evenIfMember whether to delete it even if it is still a member
      */
-    public CompletableFuture<Void> remove(GroupId group, boolean evenOfMember) {
+    public CompletableFuture<Void> remove(GroupId group, boolean evenIfMember) {
         GroupHandle closing;
-        Placement.Place place;
-        Removal removal;
+        LoopPlacement.Assignment assignment;
+        GroupRemoval removal;
         synchronized (this) {
             closing = group(group);
             NotDone refusal = refusalToRemove(group, closing);
@@ -188,18 +190,19 @@ public final class HostGroups {
                 return CompletableFuture.failedFuture(refusal);
             }
             removal =
-                    new Removal(
-                            group, evenOfMember, store, writer, callbacks, () -> removed(group));
+                    new GroupRemoval(
+                            group, evenIfMember, store, writer, callbacks, () -> removed(group));
             removing.put(group, removal);
-            place = placement.hold(group);
+            assignment = placement.acquire(group);
         }
         CompletableFuture<Void> stopped =
-                closing == null ? CompletableFuture.completedFuture(null) : closing.life().close();
-        // What was begun for the group ends first: a snapshot that is being written would outlive
-        // it.
+                closing == null
+                        ? CompletableFuture.completedFuture(null)
+                        : closing.lifecycle().close();
+        // Wait for the group's queued work, or a snapshot being written would survive the removal.
         CompletableFuture<Void> unusedRun =
-                stopped.thenRunAsync(() -> {}, place.apply)
-                        .thenRunAsync(() -> {}, place.snapshot)
+                stopped.thenRunAsync(() -> {}, assignment.apply)
+                        .thenRunAsync(() -> {}, assignment.snapshot)
                         .thenRunAsync(() -> {}, receiveLoop::execute)
                         .thenRunAsync(removal::run, logLoop::execute);
         EventLoop.Cancellation unusedDeadline =
@@ -211,35 +214,36 @@ public final class HostGroups {
         return removal.future();
     }
 
-    /** Or not: nothing is done to it any more. */
+    /** Releases the group after a removal, successful or not. */
     private void removed(GroupId group) {
         synchronized (this) {
             removing.remove(group);
         }
-        placement.letGo(group, new CompletableFuture<>());
+        placement.release(group, new CompletableFuture<>());
     }
 
-    /** Opens and removes nothing more; returns what is open. */
+    /** Rejects further opens and removals, and returns the open groups. */
     synchronized List<GroupHandle> close() {
         closed = true;
         return List.copyOf(open.values());
     }
 
-    /** Those that wait for something that is stuck would wait for ever: their timers are gone. */
-    void endRemovals() {
-        List<Removal> left;
+    /** Expires pending removals during shutdown, when their timers no longer fire. */
+    void expireRemovals() {
+        List<GroupRemoval> left;
         synchronized (this) {
             left = List.copyOf(removing.values());
         }
-        left.forEach(Removal::expire);
+        left.forEach(GroupRemoval::expire);
     }
 
     private @Nullable NotDone refusalToRemove(GroupId group, @Nullable GroupHandle handle) {
         if (closed) {
             return new NotDone(
-                    NotDone.Reason.CLOSED, "this host is closed; group " + group + " stays on it");
+                    NotDone.Reason.CLOSED,
+                    "this host is closed; group " + group + " was not removed");
         }
-        boolean isOpen = handle != null && !handle.life().isClosing();
+        boolean isOpen = handle != null && !handle.lifecycle().isClosing();
         if (isOpen || removing.containsKey(group)) {
             return new NotDone(
                     NotDone.Reason.REFUSED,
@@ -247,7 +251,7 @@ public final class HostGroups {
                             + group
                             + (isOpen
                                     ? " is open on this host; close it first. Nothing was done"
-                                    : " is being removed from this host already"));
+                                    : " is already being removed from this host"));
         }
         return null;
     }
@@ -257,6 +261,6 @@ public final class HostGroups {
         synchronized (this) {
             open.remove(handle.group().key(), handle);
         }
-        placement.letGo(handle.group(), handle.life().idle());
+        placement.release(handle.group(), handle.lifecycle().idle());
     }
 }

@@ -3,6 +3,18 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.LoopWatch;
+import dev.lockstep.raft.runtime.monitor.FlightRecorder;
+import dev.lockstep.raft.runtime.monitor.GuardedListener;
+import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
+import dev.lockstep.raft.runtime.monitor.MetricsListener;
+import dev.lockstep.raft.runtime.monitor.RecentErrors;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -25,28 +37,28 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that runs in one host: its loops, its log writer and its groups.
+ * Assembles, starts and stops a host's loops, log writer and groups. The loops are:
  *
  * <pre>
- *   net (or core)  the transport, and cores
- *   core-n         more cores; a group stays on one loop
+ *   net (or core)  the transport and the first core loop
+ *   core-n         further core loops; a group stays on one
  *   log            appends and syncs for all groups
- *   read           reads old entries back
- *   snapshot-n     writes snapshots that are taken here; a group stays on one of them
- *   receive        stores parts of snapshots that are fetched
- *   end            completes futures that the state machine doesn't answer
- *   callbacks      runs what the user's executor for them refuses; there from the first of it on
- *   apply-n        state machines; a group stays on one of them
+ *   read           reads uncached entries and outgoing snapshot chunks
+ *   snapshot-n     writes local snapshots; a group stays on one
+ *   receive        stores incoming snapshot chunks
+ *   end            the completion loop, for results not from the local state machine
+ *   callbacks      started on demand, for callbacks that the application's executor rejects
+ *   apply-n        state machines
  * </pre>
  */
 public final class HostRuntime {
-    /** One large or slow snapshot leaves room for another group's, and the disk bears no more. */
+    /** Two, so that one slow snapshot does not block all groups. More would overload the disk. */
     private static final int SNAPSHOT_LOOPS = 2;
 
     private static final String CALLBACKS = "callbacks";
 
-    /** In nanoseconds it is a number still. */
-    private static final Duration MOST_PATIENCE = Duration.ofDays(365);
+    /** Caps the close timeout, so that it fits a {@code long} in nanoseconds. */
+    private static final Duration MAX_CLOSE_TIMEOUT = Duration.ofDays(365);
 
     private final LogStore store;
     private final Transport transport;
@@ -55,29 +67,29 @@ public final class HostRuntime {
     private final RaftMetrics metrics;
     private final RaftOptions options;
     private final Callbacks callbacks;
-    private final HostLoops hostLoops;
+    private final CoreLoops hostLoops;
     private final EventLoop logLoop;
     private final EventLoop readLoop;
     private final List<EventLoop> snapshotLoops = new ArrayList<>();
     private final EventLoop receiveLoop;
-    private final EventLoop endLoop;
+    private final EventLoop completionLoop;
     private final ApplyLoops applyLoops;
-    private final Placement placement;
+    private final LoopPlacement placement;
     private final HostGroups groups;
     private final LoopWatch watch;
-    private final HostInsight insight;
+    private final HostInspector inspector;
 
-    /** Null until the host is closed. Written under this one's lock. */
-    private volatile @Nullable Ending ending;
+    /** Null until shutdown starts. Written under this object's lock. */
+    private volatile @Nullable HostShutdown shutdown;
 
     /**
-     * What a host is made of.
+     * The components and settings of a host.
      *
-     * @param callbacks where clients' futures complete; null for the loops that end them
-     * @param coreLoops how many loops run cores
-     * @param applyLoops how many loops run state machines
-     * @param stallTimeout a loop that hasn't turned for that long is blocked
-     * @param seed of everything that is drawn in this host
+     * @param callbacks completes clients' futures; null to complete them on the host's loops
+     * @param coreLoops the number of core loops
+     * @param applyLoops the number of shared apply threads
+     * @param stallTimeout the time without progress after which a loop counts as stalled
+     * @param seed the seed for all randomness in the host
      */
     public record Parts(
             LogStore store,
@@ -95,27 +107,26 @@ public final class HostRuntime {
             long seed) {}
 
     /**
-     * Starts the loops and the transport.
+     * Starts the loops and the transport. On any failure, stops everything that it started.
      *
-     * @throws IOException when the transport can't listen; everything started is stopped again, as
-     *     it is after whatever else is thrown
+     * @throws IOException if the transport cannot listen
      */
     public static HostRuntime start(Parts parts) throws IOException {
-        Beginning beginning = new Beginning(parts.workers());
+        StartupRollback rollback = new StartupRollback(parts.workers());
         try {
-            HostRuntime started = new HostRuntime(parts, beginning);
-            beginning.isOver();
+            HostRuntime started = new HostRuntime(parts, rollback);
+            rollback.commit();
             return started;
         } catch (IOException | RuntimeException | Error e) {
-            beginning.giveUp(e);
+            rollback.rollBack(e);
             throw e;
         }
     }
 
-    private HostRuntime(Parts parts, Beginning beginning) throws IOException {
+    private HostRuntime(Parts parts, StartupRollback rollback) throws IOException {
         store = parts.store();
         transport = parts.transport();
-        workers = beginning;
+        workers = rollback;
         clock = parts.clock();
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
@@ -124,23 +135,22 @@ public final class HostRuntime {
             listeners.add(new MetricsListener(store.identity().node(), metrics));
         }
         Supplier<FlightRecorder.Span> spans = FlightRecorder::noSync;
-        if (FlightRecorder.isPossible()) {
+        if (FlightRecorder.isAvailable()) {
             FlightRecorder recorder = new FlightRecorder(store.identity().node());
             listeners.add(recorder);
             spans = recorder::syncBegins;
         }
         RaftListener listener = new GuardedListener(List.copyOf(listeners));
         options = parts.options().host();
-        // Of two hosts, or two starts of one, no two ids may be the same, whatever seed they are
-        // given.
+        // Request IDs must differ between hosts and between restarts, even with the same seed.
         HostIdentity self = store.identity();
         SplittableRandom random =
                 new SplittableRandom(
                         parts.seed() ^ self.incarnation().hashCode() ^ self.bootNonce());
         Map<Long, GroupHandle> open = new ConcurrentHashMap<>();
         hostLoops =
-                new HostLoops(
-                        store,
+                new CoreLoops(
+                        self,
                         transport,
                         clock,
                         options,
@@ -155,23 +165,25 @@ public final class HostRuntime {
             snapshotLoops.add(workers.loop("snapshot-" + i));
         }
         receiveLoop = workers.loop("receive");
-        endLoop = workers.loop("end");
-        Executor users = parts.callbacks();
+        completionLoop = workers.loop("end");
+        Executor application = parts.callbacks();
         callbacks =
                 new Callbacks(
-                        endLoop::execute,
-                        users == null
+                        completionLoop::execute,
+                        application == null
                                 ? null
-                                : new UsersExecutor(users, this::beginCallbacks, clock));
+                                : new ApplicationExecutor(
+                                        application, this::startFallbackLoop, clock));
         applyLoops = new ApplyLoops(workers, parts.applyLoops(), clock);
-        placement = new Placement(hostLoops.all(), applyLoops, snapshotLoops);
-        LogWriter writer =
-                new LogWriter(
+        placement = new LoopPlacement(hostLoops.all(), applyLoops, snapshotLoops);
+        LogEventRouter logEvents = new LogEventRouter(hostLoops, store, listener);
+        GroupCommitWriter writer =
+                new GroupCommitWriter(
                         store,
                         logLoop,
                         clock,
                         options.electionTimeout().toNanos(),
-                        hostLoops,
+                        logEvents,
                         metrics,
                         spans);
         groups =
@@ -187,34 +199,41 @@ public final class HostRuntime {
                         logLoop,
                         receiveLoop,
                         placement,
-                        new Openings(
+                        new GroupOpener(
                                 store, writer, logLoop, readLoop, receiveLoop, clock, listener));
-        transport.start(store.identity(), parts.peers(), hostLoops);
-        beginning.started(transport::close);
+        transport.start(
+                store.identity(),
+                parts.peers(),
+                new TransportReceiver(
+                        hostLoops, hostLoops.first().failureDetector(), store, listener));
+        rollback.started(transport::close);
         hostLoops.start(transport.loop(), workers, writer);
         writer.start();
         watch = new LoopWatch(clock, parts.stallTimeout(), listener);
-        insight = new HostInsight(hostLoops, writer, errors, watch, open.values(), () -> ending);
+        inspector =
+                new HostInspector(
+                        hostLoops, logEvents, writer, errors, watch, open.values(), () -> shutdown);
         if (workers.canStall()) {
             watchLoops(parts.stallTimeout().toNanos());
         }
     }
 
     /**
-     * A stuck state machine or disk holds up what needs it, of which {@link HostInsight#health}
-     * tells, but a restart of the process mends no disk, and a state machine may restore a large
-     * snapshot. Writing a snapshot takes its time anyway, so those loops aren't watched.
+     * Starts stall detection. Only the core and completion loops affect liveness: a restart does
+     * not repair a disk, and a state machine may be restoring a large snapshot. {@link
+     * HostInspector#health} reports those stalls as not ready. Snapshot loops are expected to be
+     * slow and are not watched.
      */
     private void watchLoops(long stallNanos) {
         hostLoops.all().forEach(each -> watch.add(each.name(), each.loop(), true));
-        watch.add("end", endLoop, true);
+        watch.add("end", completionLoop, true);
         watch.add("log", logLoop, false);
         watch.add("read", readLoop, false);
-        applyLoops.watch(watch, endLoop, stallNanos);
-        watch.start(endLoop);
+        applyLoops.watch(watch, completionLoop, stallNanos);
+        watch.start(completionLoop);
     }
 
-    private EventLoop beginCallbacks() {
+    private EventLoop startFallbackLoop() {
         EventLoop loop = workers.loop(CALLBACKS);
         if (workers.canStall()) {
             watch.add(CALLBACKS, loop, false);
@@ -226,91 +245,94 @@ public final class HostRuntime {
         return groups;
     }
 
-    public HostInsight insight() {
-        return insight;
+    public HostInspector inspector() {
+        return inspector;
     }
 
     public HostIdentity identity() {
         return store.identity();
     }
 
-    /** Hands over leaderships that others should have. */
+    /** Transfers the leaderships that exceed this host's even share. */
     public CompletableFuture<LeaderBalance> balanceLeaders() {
-        return ending != null
+        return shutdown != null
                 ? CompletableFuture.failedFuture(
                         new NotDone(
                                 NotDone.Reason.CLOSED,
-                                "this host is closed, and leads no group any more"))
-                : new Balancing(identity().node(), hostLoops.first(), insight.groups(), callbacks)
-                        .begin(options.electionTimeout().toNanos() / 2);
+                                "this host is closed and no longer leads any group"))
+                : new LeaderBalancer(
+                                identity().node(), hostLoops.first(), inspector.groups(), callbacks)
+                        .start(options.electionTimeout().toNanos() / 2);
     }
 
     /**
-     * Stops everything, and waits for it, unless it is called in one of its loops. What was
-     * acknowledged is durable; what was accepted may end, and what waits then ends as not done or
-     * unknown. Whoever calls it again waits for the same end.
+     * Shuts down the host and waits for it, unless called on one of its loops. Acknowledged writes
+     * are durable. Accepted requests get time to complete, and then fail as not done or unknown.
+     * Repeated calls wait for the same shutdown.
      *
-     * @throws IOException when something is stuck, by name, or the log's files can't be closed
+     * @throws IOException if a loop is stuck or the log store cannot be closed
      */
     public void close(Duration atMost) throws IOException {
-        Duration patience = atMost.compareTo(MOST_PATIENCE) < 0 ? atMost : MOST_PATIENCE;
-        Ending end = ending(patience.dividedBy(2));
+        Duration timeout = atMost.compareTo(MAX_CLOSE_TIMEOUT) < 0 ? atMost : MAX_CLOSE_TIMEOUT;
+        HostShutdown end = shutdown(timeout.dividedBy(2));
         if (!isInOwnLoop() && !end.inLoop()) {
-            end.await(patience);
+            end.await(timeout);
         }
     }
 
-    /** Begins it, unless that was done before. */
-    private Ending ending(Duration patience) {
-        Ending begun;
+    /** Returns the shutdown, starting it on the first call. */
+    private HostShutdown shutdown(Duration timeout) {
+        HostShutdown sequence;
         List<GroupHandle> open;
         synchronized (this) {
-            if (ending != null) {
-                return ending;
+            if (shutdown != null) {
+                return shutdown;
             }
-            begun = new Ending(store.identity().node(), workers);
-            ending = begun;
+            sequence = new HostShutdown(store.identity().node(), workers);
+            shutdown = sequence;
             open = groups.close();
         }
         watch.close();
         applyLoops.close();
-        // First those that write to the disk and post to the host's loop. State machines and what
-        // depends on futures are the user's, and may be stuck.
-        begun.then("close", () -> leaveSoon(patience.dividedBy(2)))
+        // First close the loops that use the disk and post to the core loops. State machines and
+        // callbacks come last, because they are application code and may be stuck.
+        sequence.then("close", () -> scheduleReleaseTimeout(timeout.dividedBy(2)))
                 .then("log", logLoop::close)
                 .then("read", readLoop::close);
         for (int i = 0; i < snapshotLoops.size(); i++) {
-            begun.then("snapshot-" + i, snapshotLoops.get(i)::close);
+            sequence.then("snapshot-" + i, snapshotLoops.get(i)::close);
         }
-        begun.then("receive", receiveLoop::close);
-        hostLoops.others().forEach(each -> begun.then(each.name(), each.loop()::close));
-        HostLoop first = hostLoops.first();
-        begun.then(first.name(), transport::close)
+        sequence.then("receive", receiveLoop::close);
+        hostLoops.others().forEach(each -> sequence.then(each.name(), each.loop()::close));
+        CoreLoop first = hostLoops.first();
+        sequence.then(first.name(), transport::close)
                 .then(first.name(), first.loop()::close)
-                .then("close", groups::endRemovals)
+                .then("close", groups::expireRemovals)
                 .then("close", store::close)
-                .thenDiskIsFree()
+                .thenMarkStorageClosed()
                 .then("close", metrics::hostClosed);
-        applyLoops.all().forEach(each -> begun.then(each.name(), each.loop()::close));
-        begun.then("end", endLoop::close).then(CALLBACKS, callbacks::close);
-        begun.begin(open, first, patience);
-        return begun;
+        applyLoops.all().forEach(each -> sequence.then(each.name(), each.loop()::close));
+        sequence.then("end", completionLoop::close).then(CALLBACKS, callbacks::close);
+        sequence.start(open, first, timeout);
+        return sequence;
     }
 
-    /** All groups are closed, and whoever waits for a state machine that is stuck is to hear it. */
-    private void leaveSoon(Duration patience) {
+    /** Schedules the failure of futures that still wait for a stuck state machine. */
+    private void scheduleReleaseTimeout(Duration timeout) {
         EventLoop.Cancellation unusedTimer =
-                endLoop.at(clock.nanoTime() + patience.toNanos(), placement::endWaiting);
+                completionLoop.at(
+                        clock.nanoTime() + timeout.toNanos(), placement::failPendingReleases);
     }
 
     private boolean isInOwnLoop() {
         return hostLoops.first().loop().inLoop()
-                || callbacks.inLoop()
+                || callbacks.inFallbackLoop()
                 || ownLoops().stream().anyMatch(EventLoop::inLoop);
     }
 
     private List<EventLoop> ownLoops() {
-        List<EventLoop> all = new ArrayList<>(List.of(logLoop, readLoop, receiveLoop, endLoop));
+        List<EventLoop> all =
+                new ArrayList<>(List.of(logLoop, readLoop, receiveLoop, completionLoop));
         hostLoops.others().forEach(each -> all.add(each.loop()));
         all.addAll(snapshotLoops);
         applyLoops.all().forEach(each -> all.add(each.loop()));

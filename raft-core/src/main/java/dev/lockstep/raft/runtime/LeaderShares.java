@@ -8,55 +8,53 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * Who leads how many of the groups that have the same voters, and who should. Each of these voters
- * has all of these groups, and so knows the same numbers: all come to the same shares, and to the
- * same pairs of who gives and who takes, without a word between them.
+ * Computes an even distribution of leaders over groups with the same voters. Each voter hosts all
+ * these groups and sees the same counts, so all compute the same transfers without communicating.
  */
 final class LeaderShares {
     private final List<NodeId> voters;
     private final TreeMap<NodeId, Integer> led = new TreeMap<>();
 
-    /**
-     * @param voters sorted
-     */
+    /** Creates empty counts for a sorted list of voters. */
     LeaderShares(List<NodeId> voters) {
         this.voters = voters;
         voters.forEach(voter -> led.put(voter, 0));
     }
 
-    /** That voter leads one more group. */
+    /** Counts one group led by the given voter. */
     void add(NodeId leader) {
         led.merge(leader, 1, Integer::sum);
     }
 
     /**
-     * To whom one host should hand over, by the number of groups. It goes on leading its even share
-     * at least, and nobody gets more than that.
+     * Returns how many groups a host should transfer to each other node. The host keeps at least
+     * its even share, and no recipient exceeds its own.
      *
-     * @param able who may lead; the others' groups stay as they are
+     * @param eligible the nodes eligible to lead; groups led by other nodes are ignored
      */
-    Map<NodeId, Integer> gifts(NodeId from, List<NodeId> able) {
-        int total = able.stream().mapToInt(node -> led.getOrDefault(node, 0)).sum();
-        // Where the number can't be divided, some lead one more: for each set of voters others, or
-        // a host with a few groups of each would lead them all.
-        int first = new SplittableRandom(voters.toString().hashCode()).nextInt(able.size());
-        List<NodeId> givers = new ArrayList<>();
-        List<NodeId> takers = new ArrayList<>();
-        for (int i = 0; i < able.size(); i++) {
-            NodeId node = able.get(i);
-            boolean leadsOneMore = Math.floorMod(i - first, able.size()) < total % able.size();
-            int share = total / able.size() + (leadsOneMore ? 1 : 0);
+    Map<NodeId, Integer> transfers(NodeId from, List<NodeId> eligible) {
+        int total = eligible.stream().mapToInt(node -> led.getOrDefault(node, 0)).sum();
+        // The remainder goes to different nodes for each voter set. Otherwise a host in many small
+        // sets would lead all their groups.
+        int first = new SplittableRandom(voters.toString().hashCode()).nextInt(eligible.size());
+        List<NodeId> sources = new ArrayList<>();
+        List<NodeId> targets = new ArrayList<>();
+        for (int i = 0; i < eligible.size(); i++) {
+            NodeId node = eligible.get(i);
+            boolean leadsOneMore =
+                    Math.floorMod(i - first, eligible.size()) < total % eligible.size();
+            int share = total / eligible.size() + (leadsOneMore ? 1 : 0);
             int more = led.getOrDefault(node, 0) - share;
             for (int each = 0; each < Math.abs(more); each++) {
-                (more > 0 ? givers : takers).add(node);
+                (more > 0 ? sources : targets).add(node);
             }
         }
-        Map<NodeId, Integer> gifts = new TreeMap<>();
-        for (int i = 0; i < givers.size(); i++) {
-            if (givers.get(i).equals(from)) {
-                gifts.merge(takers.get(i), 1, Integer::sum);
+        Map<NodeId, Integer> transfers = new TreeMap<>();
+        for (int i = 0; i < sources.size(); i++) {
+            if (sources.get(i).equals(from)) {
+                transfers.merge(targets.get(i), 1, Integer::sum);
             }
         }
-        return gifts;
+        return transfers;
     }
 }

@@ -5,39 +5,38 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 
-/** Why a group couldn't be opened. */
+/** Builds the errors for a group that cannot be opened. */
 final class OpeningFaults {
-    /** What to do about one group, while the directory holds others that are well. */
-    static final String ELSE_BEGIN_ANEW =
-            "; else begin anew with this group alone: close it, call RaftHost.removeThoughMember for it,"
-                    + " open it with an empty store, and replace this node by changeMembers.";
 
     private OpeningFaults() {}
 
-    /** What whoever opens it is told. */
-    static IllegalStateException isOpen(GroupId group, GroupHandle open) {
-        String why =
+    /** Returns the error for opening a group whose key is in use. */
+    static IllegalStateException alreadyOpen(GroupId group, GroupHandle open) {
+        String cause =
                 !open.group().equals(group)
                         ? " has the same key as "
                                 + open.group()
                                 + ", which is open on this host; give it another name"
-                        : open.life().isClosing()
-                                ? " is still being closed on this host; RaftGroup.stopped tells when"
-                                        + " it may be opened again"
-                                : " is open on this host already";
-        return new IllegalStateException("group " + group + why);
+                        : open.lifecycle().isClosing()
+                                ? " is still being closed on this host; wait for "
+                                        + "RaftGroup.stopped before opening it again"
+                                : " is already open on this host";
+        return new IllegalStateException("group " + group + cause);
     }
 
-    static Fault stateNotOpened(GroupId group, Throwable why) {
+    static Fault stateNotOpened(GroupId group, Throwable cause) {
         return new Fault(
                 Fault.Code.STATE_MACHINE_FAILED,
                 "the state machine of group "
                         + group
-                        + " could not open its own store: "
-                        + Thrown.text(why)
-                        + ". The replica doesn't start, and its log is as it was. Mend the store and open"
-                        + " the group again.");
+                        + " could not open its store: "
+                        + Throwables.text(cause)
+                        + ". The replica was not started, and its log is unchanged. Repair the "
+                        + "store and open the group again.");
     }
 
     static Fault otherKind(ReplicaId found, GroupId group) {
@@ -50,40 +49,38 @@ final class OpeningFaults {
                         + found
                         + ", is "
                         + kind
-                        + ", which it stays, and was opened as the other kind. Nothing was changed."
-                        + " Open it as "
+                        + " and cannot be opened as the other kind. Nothing was changed. Open it as "
                         + kind
-                        + ". To have the other kind on this node, remove this member from the"
-                        + " group, call RaftHost.remove for the group, open it as the other kind, and"
-                        + " add it.");
+                        + ". To change its kind, remove this member from the group, call "
+                        + "RaftHost.remove for the group, open it as the other kind, and add it"
+                        + " again.");
     }
 
-    static Fault of(Throwable why) {
-        return why instanceof DiskFullException
+    static Fault of(Throwable cause) {
+        return cause instanceof DiskFullException
                 ? new Fault(
                         Fault.Code.DISK_FULL,
-                        "the group can't be opened for want of room: "
-                                + why.getMessage()
-                                + ". Nothing is lost. Make room on that disk, then close the group and open it"
-                                + " again")
-                : LogWriter.faultOf(why);
+                        "the group cannot be opened because the disk is full: "
+                                + cause.getMessage()
+                                + ". Nothing is lost. Free space on the disk, then close the "
+                                + "group and open it again")
+                : GroupCommitWriter.faultOf(cause);
     }
 
-    static Fault notTakenUp(GroupId group, RecoveredReplica recovered, Throwable why) {
-        // Nothing but a configuration is decoded here, and this version wrote none that it can't
-        // read.
+    static Fault notLoaded(GroupId group, RecoveredReplica recovered, Throwable cause) {
+        // Only configurations are decoded here, and this version can read all that it writes.
         Fault.Code code =
-                why instanceof IllegalArgumentException
+                cause instanceof IllegalArgumentException
                         ? Fault.Code.INCOMPATIBLE_VERSION
                         : Fault.Code.BUG;
         return new Fault(
                 code,
                 recovered.id()
-                        + " could not take up what its disk holds of group "
+                        + " could not load the stored state of group "
                         + group
                         + ": "
-                        + Thrown.text(why)
-                        + ". Nothing was changed. If a later version has run here, start that"
-                        + " one.");
+                        + Throwables.text(cause)
+                        + ". Nothing was changed. If a later version has used this directory, "
+                        + "start that version.");
     }
 }

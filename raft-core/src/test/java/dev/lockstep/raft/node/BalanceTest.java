@@ -167,7 +167,7 @@ class BalanceTest {
     }
 
     @Test
-    void groupsThatSleepAreSharedAsAnyOther() throws Exception {
+    void quiescentGroupsAreBalancedToo() throws Exception {
         AtomicInteger asleep = new AtomicInteger();
         hosts.options(
                         OPTIONS.with()
@@ -190,7 +190,7 @@ class BalanceTest {
     }
 
     @Test
-    void itEndsWithItsHostAndAClosedHostSaysSo() throws Exception {
+    void balancingEndsOnShutdownAndFailsOnAClosedHost() throws Exception {
         startAll();
         RaftHost host = hosts.host("n1");
         CompletableFuture<LeaderBalance> asked = host.balanceLeaders();

@@ -34,7 +34,8 @@ class BlockingCallbackTest {
     private final ThreeHosts three =
             new ThreeHosts(
                     RaftOptions.defaults().with().electionTimeout(Duration.ofSeconds(2)).build());
-    private final LoggedLines log = new LoggedLines("dev.lockstep.raft.runtime.PendingCall");
+    private final LoggedLines log =
+            new LoggedLines("dev.lockstep.raft.runtime.request.PendingCall");
 
     @AfterEach
     void close() throws Exception {

@@ -64,7 +64,7 @@ class ClosingHostTest {
     }
 
     @Test
-    void aStateMachineThatHangsIsLeftBehindByNameAndTheDirectoryIsFree() throws Exception {
+    void closeNamesAStuckStateMachineAndReleasesTheDirectory() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         SumMachine hanging =
                 new SumMachine() {
@@ -101,7 +101,7 @@ class ClosingHostTest {
     }
 
     @Test
-    void whoeverClosesAHostMayWaitForEver() throws Exception {
+    void closeAcceptsAnUnboundedTimeout() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
         host.close(ChronoUnit.FOREVER.getDuration());
@@ -110,7 +110,7 @@ class ClosingHostTest {
     }
 
     @Test
-    void whatIsToldOfTheEndMayCloseTheHostAgain() throws Exception {
+    void shutdownCallbackMayCloseTheHostAgain() throws Exception {
         AtomicReference<RaftHost> closing = new AtomicReference<>();
         AtomicReference<IOException> failed = new AtomicReference<>();
         RaftMetrics closingAgain =
@@ -149,7 +149,7 @@ class ClosingHostTest {
 
     /** On the leader and on a follower, which sends what it has to the next one. */
     @Test
-    void whatWasAcceptedEndsBeforeTheHostDoes() throws Exception {
+    void acceptedRequestsCompleteBeforeShutdown() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
         String leader = cluster.leader();
@@ -201,7 +201,7 @@ class ClosingHostTest {
     /** Whoever was asked to lead next is catching up yet. */
     @Test
     @Tag("slow")
-    void aHandoverThatIsUnderWayIsAwaitedAndNobodyResigns() throws Exception {
+    void aTransferThatIsInFlightIsAwaitedAndNobodyResigns() throws Exception {
         AtomicReference<NodeId> behind = new AtomicReference<>();
         AtomicInteger heldBack = new AtomicInteger();
         AtomicInteger resigned = new AtomicInteger();
@@ -261,7 +261,7 @@ class ClosingHostTest {
 
     /** It would wait for itself. */
     @Test
-    void whereFuturesCompleteAHostIsClosedWithoutWaiting() throws Exception {
+    void closeFromACallbackDoesNotWait() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
         CompletableFuture<Void> closed =

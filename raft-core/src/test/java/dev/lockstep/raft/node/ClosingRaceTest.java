@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("slow")
 class ClosingRaceTest {
     @Test
-    void aProposalThatMeetsTheEndOfItsHostEnds() throws Exception {
+    void proposalRacingWithShutdownCompletes() throws Exception {
         AtomicReference<RaftHost> closing = new AtomicReference<>();
         Thread test = Thread.currentThread();
         Clock clock =

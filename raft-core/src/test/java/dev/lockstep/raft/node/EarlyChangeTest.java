@@ -116,7 +116,7 @@ class EarlyChangeTest {
 
     /** It waits for the node longer than an answer may take, so it is asked again meanwhile. */
     @Test
-    void whatALeaderRefusesAfterAWhileIsNotDoneForWhoAskedItFromElsewhere() throws Exception {
+    void forwardedChangeRejectedLateIsNotDone() throws Exception {
         RaftOptions hasty =
                 RaftOptions.defaults()
                         .with()
@@ -132,8 +132,7 @@ class EarlyChangeTest {
 
     /** It doesn't know what it was asked for before, and finds the change made. */
     @Test
-    void ofAChangeWhoseLeaderWasRestartedBeforeItAnsweredNobodySaysThatItWasntMade()
-            throws Exception {
+    void changeIsNeverNotDoneIfItsLeaderRestartedBeforeReplying() throws Exception {
         MemoryStorage disk = new MemoryStorage();
         List<NodeId> founders = List.of(NodeId.of("n1"));
         RaftHost leading = startHost("n1", PATIENT, disk);
@@ -154,7 +153,7 @@ class EarlyChangeTest {
     }
 
     @Test
-    void aChangeIsMadeWhereverItIsAskedForAlsoByWhoIsNoMemberYet() throws Exception {
+    void changeCanBeRequestedOnAnyNodeIncludingNonMembers() throws Exception {
         RaftGroup first = start("n1", PATIENT);
         RaftGroup second = start("n2", PATIENT);
         Configuration joined =
@@ -177,7 +176,7 @@ class EarlyChangeTest {
     }
 
     @Test
-    void aChangeWhoseAnswerIsLostIsAskedForAgainAndMadeOnce() throws Exception {
+    void aChangeWhoseAnswerIsLostIsRetriedAndMadeOnce() throws Exception {
         RaftGroup first = start("n1", PATIENT);
         RaftGroup second = start("n2", PATIENT);
         ThreeHosts.get(first.awaitLeader());
@@ -218,7 +217,7 @@ class EarlyChangeTest {
 
     /** A change is done when the newcomer is a learner, without which nobody has a majority yet. */
     @Test
-    void whoWaitsForTheNewVoterMayStopTheOneWhosePlaceItTakes() throws Exception {
+    void replacedVoterCanStopAfterAwaitVoter() throws Exception {
         RaftGroup first = start("n1", PATIENT);
         RaftGroup second = start("n2", PATIENT);
         CompletableFuture<Configuration> votes = first.awaitVoter(NodeId.of("n2"));
@@ -230,7 +229,7 @@ class EarlyChangeTest {
     }
 
     @Test
-    void whatItWaitedForInVainIsSaid() throws Exception {
+    void timeoutNamesWhatTheChangeWaitedFor() throws Exception {
         RaftGroup group =
                 start("n1", PATIENT.with().proposalTimeout(Duration.ofMillis(300)).build());
         ThreeHosts.get(group.awaitLeader());

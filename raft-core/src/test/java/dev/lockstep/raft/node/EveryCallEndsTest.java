@@ -215,7 +215,7 @@ class EveryCallEndsTest {
     }
 
     @Test
-    void whereTheHostsExecutorSays() throws Exception {
+    void onTheCallbackExecutor() throws Exception {
         ExecutorService executor =
                 Executors.newSingleThreadExecutor(task -> new Thread(task, "callbacks"));
         try {
@@ -248,7 +248,7 @@ class EveryCallEndsTest {
 
     /** An executor may run what it gets in the caller, as a saturated one does. */
     @Test
-    void neverInTheLoopThatOwnsAllGroups() throws Exception {
+    void neverOnACoreLoop() throws Exception {
         RaftHost host = cluster.calledBackBy(Runnable::run).startAlone("n1");
         RaftGroup group = host.open("sum", new SumMachine());
         askAll(host, group);

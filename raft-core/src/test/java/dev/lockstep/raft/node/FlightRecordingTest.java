@@ -89,7 +89,7 @@ class FlightRecordingTest {
     }
 
     @Test
-    void whatIsAskedForIsRecorded() throws Exception {
+    void enabledEventsAreRecorded() throws Exception {
         List<RecordedEvent> events = record(true);
 
         assertThat(of("Election", events))
@@ -120,7 +120,7 @@ class FlightRecordingTest {
     }
 
     @Test
-    void whatIsNotAskedForIsNot() throws Exception {
+    void disabledEventsAreNotRecorded() throws Exception {
         assertThat(record(false)).isEmpty();
     }
 }

@@ -22,8 +22,7 @@ class FoundingHostTest {
     private static final List<NodeId> N2 = List.of(NodeId.of("n2"));
 
     @Test
-    void whoHoldsAGroupThatIsNotOpenHoldsAnotherFoundingUpAndWhoHoldsNoneDoesNot()
-            throws Exception {
+    void unopenedGroupBlocksBootstrapOnlyIfItIsStored() throws Exception {
         try (ThreeHosts cluster = new ThreeHosts(RaftOptions.defaults())) {
             RaftGroup first = cluster.startAlone("n2").open("sum", N2, new SumMachine());
             get(first.propose(Payload.of(1)));
@@ -47,7 +46,7 @@ class FoundingHostTest {
     }
 
     @Test
-    void whoFailsToOpenAGroupHoldsNoFoundingUp() throws Exception {
+    void failedOpenDoesNotBlockBootstrap() throws Exception {
         try (ThreeHosts cluster = new ThreeHosts(RaftOptions.defaults())) {
             for (String node : ThreeHosts.NODES) {
                 RaftHost unusedHost = cluster.startHost(node);

@@ -65,7 +65,7 @@ class GroupReportTest {
     }
 
     @Test
-    void aLeaderTellsHowFarEachOtherIsAndAFollowerTellsOfNobody() throws Exception {
+    void onlyTheLeaderReportsPeerProgress() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();
@@ -92,7 +92,7 @@ class GroupReportTest {
     }
 
     @Test
-    void whoeverIsAskedTellsOnHowManyOtherDisksACommandIs() throws Exception {
+    void anyReplicaReportsTheCopyCount() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();
@@ -112,7 +112,7 @@ class GroupReportTest {
 
     /** The leader still tells it of that, and no copy there is the group's. */
     @Test
-    void whoWasJustLeftOutHoldsNoCopy() throws Exception {
+    void removedMemberDoesNotCountAsACopy() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();
@@ -127,7 +127,7 @@ class GroupReportTest {
     }
 
     @Test
-    void whatIsUnderWayIsCountedUntilItEnds() throws Exception {
+    void requestsAreCountedUntilTheyComplete() throws Exception {
         three.startAll(Waiting::new);
         String leader = three.leader();
         await().until(() -> three.on(leader).status().applied() > 0); // its term's first entry
@@ -174,7 +174,7 @@ class GroupReportTest {
     }
 
     @Test
-    void aFaultIsRememberedAndAClosedGroupTellsNothing() throws Exception {
+    void aFaultIsRememberedAndAClosedGroupReportsNothing() throws Exception {
         three.startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();

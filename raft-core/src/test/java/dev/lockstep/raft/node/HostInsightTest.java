@@ -119,7 +119,7 @@ class HostInsightTest {
     }
 
     @Test
-    void aFailedDiskIsSaidAndNoReasonToRestart() throws Exception {
+    void aFailedDiskIsReportedAndNoReasonToRestart() throws Exception {
         three.startAll(SumMachine::new);
         String node = three.follower();
         three.disk(node).failNextSync = new IOException("no more");
@@ -171,7 +171,7 @@ class HostInsightTest {
 
     /** All groups of such a host share one thread for their state machines at first. */
     @Test
-    void aStateMachineThatBlocksHoldsUpNoOtherGroup() throws Exception {
+    void aStateMachineThatBlocksBlocksNoOtherGroup() throws Exception {
         three.stallingAfter(Duration.ofMillis(200));
         three.startAll(
                 () ->
@@ -201,7 +201,7 @@ class HostInsightTest {
 
     /** Its own commit index runs after the group's, so that one says nothing. */
     @Test
-    void whoHasNotCaughtUpSinceItWasOpenedIsNotReady() throws Exception {
+    void replicaIsNotReadyUntilCaughtUp() throws Exception {
         AtomicBoolean lost = new AtomicBoolean();
         three.through(
                 carrier ->
@@ -226,7 +226,7 @@ class HostInsightTest {
                         () ->
                                 assertThat(health(late).notReady())
                                         .containsExactly(
-                                                "group sum hasn't applied yet all that was committed"
+                                                "group sum has not yet applied everything that was committed"
                                                         + " when it was opened"));
         lost.set(false);
         await().until(() -> health(late).isReady());
@@ -234,7 +234,7 @@ class HostInsightTest {
     }
 
     @Test
-    void whatIsCommittedAndNotAppliedMakesAHostNotReady() throws Exception {
+    void unappliedEntriesMakeAHostNotReady() throws Exception {
         three.startAll(
                 () ->
                         new SumMachine() {
@@ -285,7 +285,7 @@ class HostInsightTest {
     }
 
     @Test
-    void aCallbackThatBlocksTheLoopThatEndsFuturesMakesTheHostDead() throws Exception {
+    void blockedCompletionLoopFailsLiveness() throws Exception {
         three.stallingAfter(Duration.ofMillis(200)).startAll(SumMachine::new);
         String leader = three.leader();
         Set<Thread> asking = ConcurrentHashMap.newKeySet();

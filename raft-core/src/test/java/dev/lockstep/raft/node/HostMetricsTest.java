@@ -210,7 +210,7 @@ class HostMetricsTest {
     }
 
     @Test
-    void whatEndsOtherwiseAndWhatFailsIsCounted() throws Exception {
+    void failedProposalsAndFaultsAreCounted() throws Exception {
         three.measuredBy(this::on).startAll(SumMachine::new);
         String leader = three.leader();
         String follower = three.follower();
@@ -234,7 +234,7 @@ class HostMetricsTest {
     }
 
     @Test
-    void metricsThatThrowHurtNobody() throws Exception {
+    void metricsExceptionsAreContained() throws Exception {
         three.measuredBy(
                         node ->
                                 new RaftMetrics() {

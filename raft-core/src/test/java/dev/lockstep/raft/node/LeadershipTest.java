@@ -89,7 +89,7 @@ class LeadershipTest {
     }
 
     @Test
-    void whoLeadsIsToldWhenItHasAppliedAllThatWasAcknowledgedAndNotBefore() throws Exception {
+    void leadershipIsAnnouncedOnlyAfterAcknowledgedWritesAreApplied() throws Exception {
         startAll();
         String first = cluster.leader();
         long firstTerm = cluster.on(first).status().term();
@@ -130,7 +130,7 @@ class LeadershipTest {
     }
 
     @Test
-    void whoKnowsNoLeaderIsNotReadyAndSaysSoWhenItIsClosed() throws Exception {
+    void awaitReadyWithoutALeaderFailsOnClose() throws Exception {
         machines.put("n1", new Held());
         cluster.start("n1", machines.get("n1"));
         RaftGroup alone = cluster.on("n1");

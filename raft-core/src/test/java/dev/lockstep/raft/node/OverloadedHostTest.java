@@ -66,7 +66,7 @@ class OverloadedHostTest {
     }
 
     @Test
-    void aRefusalForWantOfRoomHoldsUpNothingThatComesLater() throws Exception {
+    void overloadRejectionDoesNotDelayLaterProposals() throws Exception {
         three.startAll(Slow::new);
         String leader = three.leader();
         RaftGroup group = three.on(leader);
@@ -85,7 +85,7 @@ class OverloadedHostTest {
     }
 
     @Test
-    void theLongerNothingEndsTheLaterClientsAreToComeBack() throws Exception {
+    void retryHintGrowsDuringAStall() throws Exception {
         three.startAll(Slow::new);
         RaftGroup group = three.on(three.leader());
         await().until(() -> group.status().applied() > 0);

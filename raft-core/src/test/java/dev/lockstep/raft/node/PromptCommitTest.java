@@ -19,7 +19,7 @@ class PromptCommitTest {
     private static final Duration HEARTBEAT = Duration.ofSeconds(10);
 
     @Test
-    void whatOnlyTheOwnDiskHoldsUpWaitsForNoHeartbeat() throws Exception {
+    void commitWaitingForTheLocalDiskNeedsNoHeartbeat() throws Exception {
         try (RaftHost host =
                 RaftHost.builder()
                         .cluster("test")

@@ -21,7 +21,7 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.Stamped;
-import dev.lockstep.raft.runtime.Threads;
+import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
@@ -167,7 +167,7 @@ class RaftHostTest {
     }
 
     @Test
-    void whatWasAcknowledgedSurvivesARestartOfAll() throws Exception {
+    void acknowledgedWritesSurviveAFullRestart() throws Exception {
         startAll();
         get(groups.get("n1").propose(Payload.of(5)));
         for (String node : List.of("n1", "n2", "n3")) {
@@ -179,7 +179,7 @@ class RaftHostTest {
     }
 
     @Test
-    void afterTheLeaderStopsTheOthersGoOn() throws Exception {
+    void afterTheLeaderStopsTheOthersContinue() throws Exception {
         startAll();
         get(groups.get("n1").propose(Payload.of(1)));
         String first = leader().value();
@@ -207,7 +207,7 @@ class RaftHostTest {
     }
 
     @Test
-    void onlyALeaderHandsOverAndOnlyToAVoterThatItHears() throws Exception {
+    void onlyALeaderTransfersLeadershipAndOnlyToAVoterThatItHears() throws Exception {
         startAll();
         String leader = leader().value();
         get(groups.get(leader).propose(Payload.of(1)));
@@ -221,7 +221,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aLeaderThatClosesHandsOverSoNobodyWaitsAnElectionTimeoutOut() throws Exception {
+    void aLeaderThatClosesTransfersLeadershipSoNobodyWaitsAnElectionTimeoutOut() throws Exception {
         RaftOptions patient =
                 OPTIONS.with()
                         .electionTimeout(Duration.ofSeconds(10))
@@ -256,7 +256,7 @@ class RaftHostTest {
     }
 
     @Test
-    void whatWasAskedLatelyAnswersAStaleReadWithoutALeader() throws Exception {
+    void recentReadIndexServesAStaleReadWithoutALeader() throws Exception {
         startAll();
         get(groups.get("n1").propose(Payload.of(5)));
         RaftGroup last = groups.get("n3");
@@ -272,7 +272,7 @@ class RaftHostTest {
     }
 
     @Test
-    void withoutAMajorityAProposalThatNeverLeftIsSurelyNotDone() throws Exception {
+    void withoutAMajorityAProposalThatNeverLeftIsDefinitelyNotDone() throws Exception {
         start("n1", OPTIONS.with().proposalTimeout(Duration.ofMillis(300)).build(), new Sum());
         assertThatThrownBy(() -> groups.get("n1").propose(Payload.of(1)).join())
                 .isInstanceOf(CompletionException.class)
@@ -299,7 +299,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aFailedSyncStopsTheReplicaAndTheOthersGoOn() throws Exception {
+    void aFailedSyncStopsTheReplicaAndTheOthersContinue() throws Exception {
         startAll();
         String leader = leader().value();
         get(groups.get(leader).propose(Payload.of(1)));
@@ -489,7 +489,7 @@ class RaftHostTest {
     }
 
     @Test
-    void closingEndsWhatWaits() throws Exception {
+    void closeFailsPendingRequests() throws Exception {
         start("n1");
         CompletableFuture<Payload> waiting = groups.get("n1").propose(Payload.of(1));
         CompletableFuture<Payload> reading =
@@ -536,7 +536,7 @@ class RaftHostTest {
     }
 
     @Test
-    void whatIsAskedOfAGroupThatCannotBeOpenedEnds() throws Exception {
+    void requestsFailIfTheGroupCannotBeOpened() throws Exception {
         MemoryStorage disk = new MemoryStorage();
         disk.mayOpen = new CountDownLatch(1);
         disk.failOpening = new IOException("Input/output error");
@@ -551,7 +551,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aConfigurationOfALaterVersionOnDiskEndsWhatIsAskedAndIsNamed() throws Exception {
+    void aConfigurationOfALaterVersionOnDiskFailsRequestsAndIsNamed() throws Exception {
         MemoryStorage disk = new MemoryStorage();
         GroupId sum = GroupId.of("sum");
         LogStore store = disk.open(new ClusterId("test"), NodeId.of("n1"));
@@ -588,7 +588,7 @@ class RaftHostTest {
     }
 
     @Test
-    void closingAGroupBeforeItIsOpenEndsWhatWaits() throws Exception {
+    void closingAGroupBeforeItIsOpenFailsPendingRequests() throws Exception {
         MemoryStorage disk = new MemoryStorage();
         disk.mayOpen = new CountDownLatch(1);
         disks.put("n1", disk);
@@ -616,7 +616,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aClosedGroupEndsWhatWaitsAndItsNeighbourLivesOn() throws Exception {
+    void aClosedGroupFailsPendingRequestsAndItsNeighbourContinues() throws Exception {
         startAll();
         List<RaftGroup> others = new ArrayList<>();
         for (RaftHost host : hosts.values()) {
@@ -629,7 +629,7 @@ class RaftHostTest {
     }
 
     @Test
-    void overloadIsToldAtOnceWithAHint() throws Exception {
+    void overloadIsReportedAtOnceWithAHint() throws Exception {
         start("n1", OPTIONS.with().maxPendingBytes(200).build(), new Sum()); // no majority
         RaftGroup group = groups.get("n1");
         CompletableFuture<Payload> first = group.propose(Payload.of(1));
@@ -647,7 +647,7 @@ class RaftHostTest {
     }
 
     @Test
-    void aHostBoundsWhatWaitsInAllItsGroups() throws Exception {
+    void hostBoundsPendingBytesAcrossGroups() throws Exception {
         start("n1", OPTIONS.with().hostPendingBytes(200).build(), new Sum()); // no majority
         RaftGroup group = groups.get("n1");
         RaftGroup other = hosts.get("n1").open("other", new Sum());
@@ -669,7 +669,7 @@ class RaftHostTest {
     }
 
     @Test
-    void whatEndedMakesRoomForMore() throws Exception {
+    void completedRequestsReleaseCapacity() throws Exception {
         RaftOptions tight =
                 OPTIONS.with().maxPendingBytes(100).proposalTimeout(Duration.ofMillis(50)).build();
         start("n1", tight, new Sum()); // no majority
@@ -696,7 +696,7 @@ class RaftHostTest {
     }
 
     @Test
-    void futuresNeverCompleteInTheHostsLoop() throws Exception {
+    void futuresNeverCompleteInTheCoreLoop() throws Exception {
         startAll();
         for (RaftGroup group : groups.values()) {
             get(group.awaitLeader()); // founded by all three, so two of them can go on

@@ -86,7 +86,7 @@ class ReadNumbersTest {
 
     /** Else an answer to its former process could pass for one to this, with too low an index. */
     @Test
-    void aReplicaDoesNotAskUnderTheNumbersOfItsFormerLife() throws Exception {
+    void readIdsAreNotReusedAfterARestart() throws Exception {
         Map<String, RaftHost> hosts = new HashMap<>();
         Map<String, RaftGroup> groups = new HashMap<>();
         for (String node : List.of("n1", "n2", "n3")) {

@@ -43,7 +43,7 @@ class RemovedGroupTest {
     }
 
     @Test
-    void whoLeftTheGroupIsRemovedFromItsHostAndMayJoinAgainAsAnother() throws Exception {
+    void formerMemberCanBeRemovedAndRejoinWithANewIncarnation() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 3);
         RaftGroup leader = cluster.on(cluster.leader());
@@ -70,7 +70,7 @@ class RemovedGroupTest {
     }
 
     @Test
-    void aMemberIsRemovedOnlyWhereThatIsSaidAndIsAStrangerToTheGroupThen() throws Exception {
+    void memberIsRemovedOnlyWhenForcedAndThenIsNoLongerRecognized() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 3);
         String other = cluster.follower();
@@ -93,7 +93,7 @@ class RemovedGroupTest {
 
     /** Else three hosts that have removed a group could found another of its name. */
     @Test
-    void aGroupThatAllHaveRemovedIsNotFoundedAgain() throws Exception {
+    void aGroupThatAllHaveRemovedIsNotBootstrappedAgain() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
         for (String node : ThreeHosts.NODES) {
@@ -139,7 +139,7 @@ class RemovedGroupTest {
         group.close();
         assertThatThrownBy(() -> get(host.removeThoughMember("alone")))
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContaining("still at work");
+                .hasMessageContaining("still running");
         assertThat(host.unopened()).hasSize(1);
         free.countDown();
         get(host.removeThoughMember("alone"));
@@ -160,7 +160,7 @@ class RemovedGroupTest {
             }
         }
         Object remembered = field(field(host, "runtime"), "placement");
-        await().until(() -> ((Map<?, ?>) field(remembered, "places")).isEmpty());
+        await().until(() -> ((Map<?, ?>) field(remembered, "assignments")).isEmpty());
     }
 
     private static Object field(Object of, String name) throws ReflectiveOperationException {

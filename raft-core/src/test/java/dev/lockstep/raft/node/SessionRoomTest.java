@@ -51,7 +51,7 @@ class SessionRoomTest {
     }
 
     @Test
-    void whoCancelledTheOpeningHoldsNone() throws Exception {
+    void cancelledOpenLeavesNoSession() throws Exception {
         CompletableFuture<Payload> unusedSum = group.propose(Payload.of(1));
         hang.awaitBegun();
         CompletableFuture<RaftSession> opening = group.openSession();

@@ -80,7 +80,7 @@ class SessionTest {
     }
 
     @Test
-    void aLostAnswerIsAskedForAgainAndTheCommandTakesEffectOnce() throws Exception {
+    void aLostAnswerIsRetriedAndTheCommandTakesEffectOnce() throws Exception {
         startAll(OPTIONS);
         RaftSession session = get(cluster.on(cluster.follower()).openSession());
         AtomicInteger lost = new AtomicInteger(2);
@@ -103,7 +103,7 @@ class SessionTest {
 
     /** Each answer takes longer than a leader may be silent. */
     @Test
-    void aSlowStateMachineStillAnswersWhoAsksThroughAFollower() throws Exception {
+    void slowStateMachineStillAnswersForwardedCommands() throws Exception {
         AtomicBoolean slow = new AtomicBoolean();
         cluster.options(OPTIONS)
                 .startAll(
@@ -136,7 +136,7 @@ class SessionTest {
     }
 
     @Test
-    void commandsThatAreUnderWayWhenTheLeaderIsCutOffTakeEffectOnce() throws Exception {
+    void commandsThatAreInFlightWhenTheLeaderIsCutOffTakeEffectOnce() throws Exception {
         startAll(OPTIONS);
         List<RaftSession> sessions = new ArrayList<>();
         for (RaftGroup group : cluster.groups()) {
@@ -182,7 +182,7 @@ class SessionTest {
     }
 
     @Test
-    void whatTheClientNeedsNoMoreIsForgottenAndNeverRunsAgain() throws Exception {
+    void releasedSequenceIsForgottenAndNeverRunsAgain() throws Exception {
         startAll(OPTIONS);
         RaftGroup group = cluster.on("n1");
         SessionId session = get(group.openSession()).id();
@@ -262,7 +262,7 @@ class SessionTest {
     }
 
     @Test
-    void aClosedSessionTakesNothingAndMakesRoom() throws Exception {
+    void closedSessionRejectsCommandsAndFreesItsSlot() throws Exception {
         startAll(OPTIONS.with().maxSessions(1).build());
         RaftGroup group = cluster.on("n1");
         RaftSession session = get(group.openSession());
@@ -305,7 +305,7 @@ class SessionTest {
     }
 
     @Test
-    void aCommandBeyondTheLimitIsRefusedAndTheSessionGoesOn() throws Exception {
+    void aCommandBeyondTheLimitIsRefusedAndTheSessionContinues() throws Exception {
         startAll(OPTIONS.with().maxPayloadBytes(8).build());
         RaftSession session = get(cluster.on("n1").openSession());
         assertThat(reason(session.propose(Payload.of("nine bytes"))))

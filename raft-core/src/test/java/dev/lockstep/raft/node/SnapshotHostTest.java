@@ -72,7 +72,7 @@ class SnapshotHostTest {
     }
 
     @Test
-    void aReplicaGoesOnFromItsSnapshotAndTheTailOfItsLog() throws Exception {
+    void aReplicaContinuesFromItsSnapshotAndTheTailOfItsLog() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 20);
         for (RaftGroup group : cluster.groups()) {
@@ -126,7 +126,7 @@ class SnapshotHostTest {
     }
 
     @Test
-    void aMachineThatCannotBeFrozenAlarmsAndGoesOn() throws Exception {
+    void aMachineThatCannotBeFrozenAlarmsAndContinues() throws Exception {
         SumMachine stubborn =
                 new SumMachine() {
                     @Override
@@ -276,7 +276,7 @@ class SnapshotHostTest {
      * take its own in the very loop that hangs.
      */
     @Test
-    void aSnapshotThatHangsHoldsUpNoOtherGroup() throws Exception {
+    void aSnapshotThatHangsBlocksNoOtherGroup() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
         cluster.stop("n3");
@@ -319,7 +319,7 @@ class SnapshotHostTest {
 
     /** Nobody reads a snapshot between its proof and the next restart but who fetches it. */
     @Test
-    void whereAllSnapshotsHaveRottenTheLeaderTakesAnotherForWhoNeedsOne() throws Exception {
+    void leaderTakesANewSnapshotIfAllAreCorrupt() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 1);
         cluster.stop("n3");
@@ -337,7 +337,7 @@ class SnapshotHostTest {
 
     /** Its middle is read when the state is restored, and then the replica is open already. */
     @Test
-    void whoseSnapshotHasRottenStopsAndFetchesAnotherWhenItsGroupIsOpenedAgain() throws Exception {
+    void replicaWithACorruptSnapshotHaltsAndFetchesAnotherWhenReopened() throws Exception {
         cluster.startAll(SumMachine::new);
         cluster.add("n1", 20);
         for (String node : List.of("n1", "n2", "n3")) {
@@ -362,7 +362,7 @@ class SnapshotHostTest {
 
     /** They come through one thread, and what is proven may be paced. */
     @Test
-    void aLargeSnapshotThatIsProvenHoldsUpNoOtherGroupsFetch() throws Exception {
+    void aLargeSnapshotThatIsVerifiedBlocksNoOtherGroupsFetch() throws Exception {
         cluster.startAll(SumMachine::new);
         Map<String, RaftGroup> others = new TreeMap<>();
         for (String node : List.of("n1", "n2", "n3")) {
@@ -500,7 +500,7 @@ class SnapshotHostTest {
         try {
             assertThatThrownBy(() -> get(passed))
                     .hasCauseInstanceOf(OutcomeUnknown.class)
-                    .hasMessageContaining("went on from a snapshot");
+                    .hasMessageContaining("installed a snapshot that covers");
             assertThat(hangs).isNotDone();
         } finally {
             free.countDown();

@@ -141,7 +141,7 @@ class StateDivergenceTest {
     }
 
     @Test
-    void aLeaderWhoseStateDiffersStopsAndTheOthersGoOn() throws Exception {
+    void aLeaderWhoseStateDiffersStopsAndTheOthersContinue() throws Exception {
         startAll();
         propose(cluster.on("n1"), 5);
         String victim = cluster.leader();
@@ -154,7 +154,7 @@ class StateDivergenceTest {
 
     /** The state machine is at it while the replica learns that it is wrong. */
     @Test
-    void aLocalReadThatIsUnderWayTellsNothingWrong() throws Exception {
+    void aLocalReadThatIsInFlightReportsNothingWrong() throws Exception {
         startAll();
         String victim = cluster.follower();
         Flippable machine = machines.get(victim);
@@ -181,7 +181,7 @@ class StateDivergenceTest {
     }
 
     @Test
-    void replicasThatAgreeGoOnForEver() throws Exception {
+    void replicasThatAgreeContinueForever() throws Exception {
         startAll();
         propose(cluster.on("n1"), 100);
         for (RaftGroup group : cluster.groups()) {

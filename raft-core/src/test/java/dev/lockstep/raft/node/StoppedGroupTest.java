@@ -188,14 +188,14 @@ class StoppedGroupTest {
     }
 
     @Test
-    void aStateMachineThatOutlivesItsHostIsTold() throws Exception {
+    void aStateMachineThatOutlivesItsHostIsReported() throws Exception {
         CompletableFuture<Void> stopped = closedWhileItApplies().stopped();
         assertThatThrownBy(() -> host.close(Duration.ofSeconds(2))).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> get(stopped)).hasCauseInstanceOf(OutcomeUnknown.class);
     }
 
     @Test
-    void aStateMachineThatOutlivesAHostThatHasNoTimeIsToldToo() throws Exception {
+    void aStateMachineThatOutlivesAHostThatHasNoTimeIsReportedToo() throws Exception {
         CompletableFuture<Void> stopped = closedWhileItApplies().stopped();
         assertThatThrownBy(() -> host.close(Duration.ZERO)).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> get(stopped)).hasCauseInstanceOf(OutcomeUnknown.class);

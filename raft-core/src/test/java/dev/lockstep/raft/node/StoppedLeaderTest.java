@@ -29,7 +29,7 @@ class StoppedLeaderTest {
     }
 
     @Test
-    void whatItIsSentThenWaitsForTheNextLeader() throws Exception {
+    void proposalSentToAStoppedLeaderWaitsForTheNext() throws Exception {
         try (ThreeHosts hosts =
                 new ThreeHosts(RaftOptions.defaults())
                         .through(

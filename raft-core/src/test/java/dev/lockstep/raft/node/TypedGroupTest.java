@@ -73,7 +73,7 @@ class TypedGroupTest {
     }
 
     @Test
-    void whatFailsDoesSoAsWithoutTypes() {
+    void failuresMatchThoseOfTheUntypedGroup() {
         TypedGroup<Add, Sum> typed = group.typed(Add.CODEC, Sum.CODEC);
         group.close();
         assertThat(typed.propose(new Add(1)).handle((sum, why) -> why).join())

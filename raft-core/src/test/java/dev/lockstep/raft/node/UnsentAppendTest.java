@@ -29,7 +29,7 @@ class UnsentAppendTest {
     private final AtomicBoolean fails = new AtomicBoolean();
 
     @Test
-    void whatTheTransportRefusedIsSentAgainFromTheSamePlace() throws Exception {
+    void rejectedAppendIsResentFromTheSameIndex() throws Exception {
         RaftOptions options =
                 RaftOptions.defaults().with().electionTimeout(Duration.ofSeconds(2)).build();
         try (ThreeHosts hosts = new ThreeHosts(options).through(this::bounded)) {

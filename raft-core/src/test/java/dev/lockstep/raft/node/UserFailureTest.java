@@ -67,7 +67,7 @@ class UserFailureTest {
 
     /** Or no other future of the host would end, and nobody see what is stuck. */
     @Test
-    void aRefusedCallbackThatBlocksHoldsUpNoLoopOfTheHost() throws Exception {
+    void aRefusedCallbackThatBlocksBlocksNoLoopOfTheHost() throws Exception {
         AtomicInteger calls = new AtomicInteger();
         Executor fullAtFirst =
                 task -> {

@@ -85,7 +85,7 @@ class WitnessHostTest {
     }
 
     @Test
-    void whileAFullReplicaIsAwayTheGroupRunsOnTheWitnessAndSaysSo() throws Exception {
+    void whileAFullReplicaIsAwayTheGroupRunsOnTheWitnessAndReportsIt() throws Exception {
         Map<String, RaftGroup> groups = new TreeMap<>();
         for (String node : List.of("n1", "n2", "n3")) {
             groups.put(node, open(node));
@@ -123,7 +123,7 @@ class WitnessHostTest {
     }
 
     @Test
-    void aReplicaStaysOfTheKindAsWhichItWasMade() throws Exception {
+    void replicaKindCannotChange() throws Exception {
         RaftGroup witness = open("n3");
         assertThatThrownBy(() -> get(witness.read(Payload.EMPTY, ReadLevel.LOCAL)))
                 .hasCauseInstanceOf(NotDone.class);
@@ -131,6 +131,7 @@ class WitnessHostTest {
         RaftGroup full = start("n3").open("sum", new SumMachine());
         await().until(() -> full.status().fault() != null);
         assertThat(full.status().fault().code()).isEqualTo(Fault.Code.WRONG_DIRECTORY);
-        assertThat(full.status().fault().message()).contains("is a witness, which it stays");
+        assertThat(full.status().fault().message())
+                .contains("is a witness and cannot be opened as the other kind");
     }
 }

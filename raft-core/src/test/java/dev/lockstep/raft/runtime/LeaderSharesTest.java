@@ -37,7 +37,7 @@ class LeaderSharesTest {
         Map<NodeId, Integer> after = new TreeMap<>(led);
         for (NodeId from : all) {
             shares(led)
-                    .gifts(from, all)
+                    .transfers(from, all)
                     .forEach(
                             (to, groups) -> {
                                 after.merge(from, -groups, Integer::sum);
@@ -72,7 +72,7 @@ class LeaderSharesTest {
 
     /** Where no two groups have the same voters there is nothing but what is left over. */
     @Test
-    void whatCannotBeDividedGoesToOtherHostsForOtherVoters() {
+    void remainderVariesByVoterSet() {
         TreeMap<NodeId, Integer> first = new TreeMap<>();
         for (int i = 0; i < 300; i++) {
             List<NodeId> voters = nodes(3, i);
@@ -87,11 +87,11 @@ class LeaderSharesTest {
     }
 
     @Test
-    void whoCannotLeadIsGivenNothingAndTheOthersShareEvenly() {
+    void ineligibleNodeGetsNoShare() {
         List<NodeId> all = nodes(3, 1);
         LeaderShares shares = shares(new TreeMap<>(Map.of(all.get(0), 10, all.get(1), 0)));
-        assertThat(shares.gifts(all.get(0), all.subList(0, 2)))
+        assertThat(shares.transfers(all.get(0), all.subList(0, 2)))
                 .containsExactly(Map.entry(all.get(1), 5));
-        assertThat(shares.gifts(all.get(0), all.subList(0, 1))).isEmpty();
+        assertThat(shares.transfers(all.get(0), all.subList(0, 1))).isEmpty();
     }
 }

@@ -21,7 +21,7 @@ public final class LoggedLines implements AutoCloseable {
                 }
             };
 
-    LoggedLines(Class<?> logging) {
+    public LoggedLines(Class<?> logging) {
         this(logging.getName());
     }
 
@@ -43,7 +43,7 @@ public final class LoggedLines implements AutoCloseable {
         }
     }
 
-    List<ILoggingEvent> all() {
+    public List<ILoggingEvent> all() {
         return lines.list;
     }
 

@@ -4,7 +4,7 @@ import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayDeque;
 
 /** Runs its tasks when it is told to. */
-final class ManualLoop implements EventLoop {
+public final class ManualLoop implements EventLoop {
     private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
     private final ArrayDeque<Runnable> timers = new ArrayDeque<>();
 
@@ -13,13 +13,13 @@ final class ManualLoop implements EventLoop {
         tasks.addLast(task);
     }
 
-    void runAll() {
+    public void runAll() {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
             task.run();
         }
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         return tasks.isEmpty();
     }
 
@@ -30,7 +30,7 @@ final class ManualLoop implements EventLoop {
     }
 
     /** The time of all timers has come. */
-    void fireTimers() {
+    public void fireTimers() {
         tasks.addAll(timers);
         timers.clear();
         runAll();

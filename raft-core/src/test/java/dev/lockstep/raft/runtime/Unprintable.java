@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime;
 
 /** An application's exception that throws once more where it is printed or logged. */
-final class Unprintable extends RuntimeException {
+public final class Unprintable extends RuntimeException {
     private static final long serialVersionUID = 1;
 
     @Override

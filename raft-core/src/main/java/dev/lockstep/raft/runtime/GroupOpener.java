@@ -1,0 +1,242 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.apply.DurableMachineState;
+import dev.lockstep.raft.runtime.apply.DurableStateOpener;
+import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens groups in three steps: recovers or creates the replica on the log loop, opens a durable
+ * state machine on its apply thread, and starts the core on its core loop. New replicas share a
+ * sync, in batches small enough not to delay the writes of running groups.
+ */
+final class GroupOpener {
+    private static final int MAX_BATCH = 256;
+
+    private static final Logger LOG = LoggerFactory.getLogger(GroupOpener.class);
+
+    private final LogStore store;
+    private final GroupCommitWriter writer;
+    private final EventLoop logLoop;
+    private final EventLoop readLoop;
+    private final EventLoop receiveLoop;
+    private final Clock clock;
+    private final RaftListener listener;
+    private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+
+    /**
+     * A request to open a group.
+     *
+     * @param listed the configured peers
+     */
+    record Request(
+            GroupId group,
+            List<NodeId> founders,
+            List<NodeId> listed,
+            StateMachine machine,
+            GroupHandle handle,
+            Executor snapshotLoop,
+            long seed) {
+        /** Returns whether the group was closed while it was being opened. */
+        boolean isClosed() {
+            return handle.lifecycle().isStopped();
+        }
+
+        /** Returns the configured or connected peers that are not initial voters. */
+        List<NodeId> others() {
+            TreeSet<NodeId> others = new TreeSet<>(listed);
+            others.addAll(handle.coreLoop().replicas().connectedPeers());
+            others.removeAll(founders);
+            others.remove(handle.coreLoop().failureDetector().node());
+            return List.copyOf(others);
+        }
+
+        boolean asWitness() {
+            return machine == WitnessStateMachine.INSTANCE;
+        }
+    }
+
+    GroupOpener(
+            LogStore store,
+            GroupCommitWriter writer,
+            EventLoop logLoop,
+            EventLoop readLoop,
+            EventLoop receiveLoop,
+            Clock clock,
+            RaftListener listener) {
+        this.store = store;
+        this.writer = writer;
+        this.logLoop = logLoop;
+        this.readLoop = readLoop;
+        this.receiveLoop = receiveLoop;
+        this.clock = clock;
+        this.listener = listener;
+    }
+
+    /** Queues a request. Thread-safe. */
+    void add(Request request) {
+        waiting.add(request);
+        schedule();
+    }
+
+    private void schedule() {
+        if (scheduled.compareAndSet(false, true)) {
+            logLoop.execute(this::run);
+        }
+    }
+
+    private void run() {
+        scheduled.set(false);
+        List<Request> all = new ArrayList<>();
+        while (all.size() < MAX_BATCH && !waiting.isEmpty()) {
+            Request next = waiting.remove();
+            if (!next.isClosed()) { // a closed group may already have been removed
+                all.add(next);
+            }
+        }
+        createReplicas(all);
+        for (Request request : all) {
+            try {
+                if (!request.isClosed()) {
+                    onRecovered(recover(request), request);
+                }
+            } catch (Throwable e) {
+                notOpened(request.handle(), OpeningFaults.of(e), e);
+            }
+        }
+        if (!waiting.isEmpty()) {
+            schedule();
+        }
+    }
+
+    private void createReplicas(List<Request> all) {
+        Map<GroupId, Boolean> asWitness = new TreeMap<>();
+        all.forEach(request -> asWitness.put(request.group(), request.asWitness()));
+        try {
+            store.makeReplicas(asWitness);
+        } catch (Throwable e) {
+            LOG.debug("Creating replicas failed; each affected group reports its own error", e);
+        }
+    }
+
+    private RecoveredReplica recover(Request request) throws IOException {
+        writer.forget(request.group());
+        RecoveredReplica recovered = store.replica(request.group(), request.asWitness());
+        if (recovered.id().isWitness() != request.asWitness()) {
+            throw new StorageException(OpeningFaults.otherKind(recovered.id(), request.group()));
+        }
+        return recovered;
+    }
+
+    /** Continues with a recovered replica. Called on the log loop. */
+    private void onRecovered(RecoveredReplica replica, Request request) {
+        if (request.machine() instanceof DurableStateMachine durable) {
+            request.handle().applyQueue().execute(() -> openState(replica, durable, request));
+        } else {
+            request.handle().turn().post(() -> start(replica, null, request));
+        }
+    }
+
+    /**
+     * Checks the durable state against the log before the core starts. Runs on the apply thread.
+     */
+    private void openState(RecoveredReplica found, DurableStateMachine machine, Request request) {
+        if (request.isClosed()) {
+            return;
+        }
+        try {
+            DurableMachineState state =
+                    new DurableStateOpener(request.group(), found, machine).open();
+            request.handle()
+                    .turn()
+                    .post(() -> start(found.withOwnState(state.reached()), state, request));
+        } catch (StorageException e) {
+            notOpened(request.handle(), e.fault(), e);
+        } catch (Throwable e) {
+            notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
+        }
+    }
+
+    private void notOpened(GroupHandle handle, Fault fault, Throwable cause) {
+        handle.log().error(LOG, "Group {} could not be opened", handle.group(), cause);
+        handle.turn()
+                .post(
+                        () -> {
+                            handle.lifecycle().failedToOpen(fault);
+                            listener.halted(handle.group(), fault);
+                        });
+    }
+
+    /** Starts the replica on its core loop, or fails its queued requests. */
+    private void start(
+            RecoveredReplica recovered, @Nullable DurableMachineState state, Request request) {
+        if (request.isClosed()) {
+            return;
+        }
+        GroupId group = request.group();
+        RaftOptions options = request.handle().options();
+        Replica replica;
+        try {
+            RaftCore core =
+                    new RaftCore(
+                            recovered,
+                            request.founders(),
+                            request.others(),
+                            options,
+                            request.seed(),
+                            clock.nanoTime());
+            replica =
+                    new Replica(
+                            group,
+                            core,
+                            request.handle().coreLoop(),
+                            store,
+                            readLoop,
+                            request.snapshotLoop(),
+                            receiveLoop,
+                            request.machine(),
+                            state,
+                            request.handle(),
+                            options,
+                            listener);
+            SnapshotMeta snapshot = recovered.snapshot();
+            if (snapshot != null) {
+                replica.restore(snapshot);
+            }
+        } catch (Throwable e) {
+            notOpened(request.handle(), OpeningFaults.notLoaded(group, recovered, e), e);
+            return;
+        }
+        request.handle().lifecycle().opened(replica);
+    }
+}

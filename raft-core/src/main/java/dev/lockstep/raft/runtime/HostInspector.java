@@ -1,0 +1,174 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RecentError;
+import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.LoopWatch;
+import dev.lockstep.raft.runtime.loop.Threads;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.RecentErrors;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Reports a host's status and health. Thread-safe, and never waits for a loop. */
+public final class HostInspector {
+    /** Limits the reasons reported, because thousands of groups may have the same one. */
+    private static final int MAX_REASONS = 10;
+
+    private final CoreLoops loops;
+    private final LogEventRouter logEvents;
+    private final GroupCommitWriter writer;
+    private final RecentErrors errors;
+    private final LoopWatch watch;
+    private final Collection<GroupHandle> open;
+    private final Supplier<@Nullable HostShutdown> shutdown;
+
+    /**
+     * Creates the inspector for one host.
+     *
+     * @param open a live view of the open groups
+     * @param shutdown supplies null until shutdown starts
+     */
+    HostInspector(
+            CoreLoops loops,
+            LogEventRouter logEvents,
+            GroupCommitWriter writer,
+            RecentErrors errors,
+            LoopWatch watch,
+            Collection<GroupHandle> open,
+            Supplier<@Nullable HostShutdown> shutdown) {
+        this.loops = loops;
+        this.logEvents = logEvents;
+        this.writer = writer;
+        this.errors = errors;
+        this.watch = watch;
+        this.open = open;
+        this.shutdown = shutdown;
+    }
+
+    /** Returns the groups that are opening, open or closing. Empty after shutdown. */
+    public List<GroupHandle> groups() {
+        return List.copyOf(open);
+    }
+
+    /** Returns the connected peers, sorted. */
+    public List<NodeId> connectedPeers() {
+        return loops.first().replicas().connectedPeers();
+    }
+
+    public int mailboxDepth() {
+        return loops.mailboxDepth();
+    }
+
+    public int logQueueDepth() {
+        return writer.depth();
+    }
+
+    public Duration oldestUnsynced() {
+        return Duration.ofNanos(writer.oldestUnsyncedNanos());
+    }
+
+    public LogRoom logRoom() {
+        return logEvents.logRoom();
+    }
+
+    /** Returns the fault if the disk has failed or is full, otherwise null. */
+    public @Nullable Fault diskFault() {
+        Fault broken = writer.failure();
+        return broken == null ? logEvents.diskFull() : broken;
+    }
+
+    public boolean diskFailed() {
+        return writer.failure() != null;
+    }
+
+    public List<RecentError> lastErrors() {
+        return errors.list();
+    }
+
+    /**
+     * The result of a health check. Both lists are empty if the host is healthy.
+     *
+     * @param notLive reasons to restart the process
+     * @param notReady reasons to send it no requests
+     */
+    public record Health(List<String> notLive, List<String> notReady) {}
+
+    /**
+     * Checks liveness and readiness.
+     *
+     * @param maxUnapplied the most committed entries that a ready replica may have left to apply
+     * @param needed selects the groups that must be ready
+     */
+    public Health health(long maxUnapplied, Predicate<GroupId> needed) {
+        HostShutdown end = shutdown.get();
+        if (end != null && end.isDone()) {
+            List<String> closed = List.of("this host is closed");
+            return new Health(closed, closed);
+        }
+        if (end != null) { // still live: a restart would abort accepted requests
+            return new Health(List.of(), List.of("this host is closing"));
+        }
+        List<String> notLive = new ArrayList<>();
+        List<String> notReady = new ArrayList<>();
+        for (LoopWatch.Stalled stalled : watch.stalled()) {
+            if (!Threads.isApplyLoop(stalled.loop())) { // apply stalls are reported per group
+                notReady.add(stalled.toString());
+            }
+            if (stalled.isVital()) {
+                notLive.add(stalled.toString());
+            }
+        }
+        if (diskFailed()) {
+            notReady.add("storage has failed: " + writer.failure());
+        }
+        int more = 0;
+        for (GroupHandle group : groups()) {
+            String cause = needed.test(group.group()) ? notReady(group, maxUnapplied) : null;
+            if (cause != null && notReady.size() < MAX_REASONS) {
+                notReady.add("group " + group.group() + " " + cause);
+            } else if (cause != null) {
+                more++;
+            }
+        }
+        if (more > 0) {
+            notReady.add("and " + more + " more groups are not ready");
+        }
+        return new Health(notLive, notReady);
+    }
+
+    private static @Nullable String notReady(GroupHandle group, long maxUnapplied) {
+        GroupView view = group.view();
+        GroupView.RoleView roleView = view.roleView();
+        Fault fault = roleView.fault();
+        if (fault != null) {
+            return "has a fault: " + fault;
+        }
+        if (roleView.leader() == null) {
+            return "knows no leader";
+        }
+        if (ApplyLoops.isStuck(group.applyQueue())) {
+            return "has a state machine that is stuck or very slow";
+        }
+        if (ApplyLoops.isBlocked(group.applyQueue())) {
+            return "is blocked by another group's state machine, which is stuck or very slow";
+        }
+        long unapplied = view.commitIndex() - view.appliedIndex();
+        if (unapplied > maxUnapplied) {
+            return "has " + unapplied + " committed entries to apply";
+        }
+        return group.catchUp().hasCaughtUp()
+                ? null
+                : "has not yet applied everything that was committed when it was opened";
+    }
+}

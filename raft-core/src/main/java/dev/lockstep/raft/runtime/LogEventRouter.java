@@ -1,0 +1,145 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.RaftListener;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes the outcomes of log writes to their core loops, and publishes changes in free space.
+ * Called on the log loop; any thread may read the status.
+ */
+final class LogEventRouter implements GroupCommitWriter.Listener {
+    private static final Logger LOG = LoggerFactory.getLogger(LogEventRouter.class);
+
+    private static final long REPORT_INTERVAL_NANOS = 30_000_000_000L;
+
+    private final CoreLoops loops;
+    private final LogStore store;
+    private final RaftListener listener;
+
+    /** Written on the log loop, as is {@link #diskFull}. */
+    private volatile LogRoom room = LogRoom.ENOUGH;
+
+    private volatile @Nullable Fault diskFull;
+
+    // Confined to the first core loop.
+    private boolean everReported;
+    private boolean loggedFull;
+    private long reportedNanos;
+    private int suppressed;
+
+    LogEventRouter(CoreLoops loops, LogStore store, RaftListener listener) {
+        this.loops = loops;
+        this.store = store;
+        this.listener = listener;
+    }
+
+    LogRoom logRoom() {
+        return room;
+    }
+
+    /** Returns the fault if the disk is full, otherwise null. */
+    @Nullable Fault diskFull() {
+        return diskFull;
+    }
+
+    @Override
+    public void written(
+            List<GroupCommitWriter.Job> durable,
+            List<GroupCommitWriter.Refused> refused,
+            @Nullable DiskFullException cause) {
+        for (CoreLoop each : loops.all()) {
+            List<GroupCommitWriter.Job> done = of(each, durable, job -> job);
+            List<GroupCommitWriter.Refused> notDone =
+                    of(each, refused, GroupCommitWriter.Refused::job);
+            if (!done.isEmpty() || !notDone.isEmpty()) {
+                each.post(
+                        () -> {
+                            done.forEach(job -> each.runGuarded(job.whenDurable()));
+                            notDone.forEach(one -> one.job().whenRefused().accept(one.log()));
+                        });
+            }
+        }
+        if (cause != null) {
+            publishSpace(LogRoom.DISK_FULL, GroupCommitWriter.diskFull(cause));
+        } else {
+            publishSpace(store.isFull() ? LogRoom.AT_BOUND : LogRoom.ENOUGH, null);
+        }
+        for (GroupId group : store.crowding()) {
+            CoreLoop owner = loops.loopOf(group.key());
+            owner.post(() -> owner.replicas().compact(group));
+        }
+    }
+
+    private <T> List<T> of(
+            CoreLoop loop, List<T> outcomes, Function<T, GroupCommitWriter.Job> job) {
+        return loops.all().size() == 1
+                ? outcomes
+                : outcomes.stream()
+                        .filter(each -> job.apply(each).lane().coreLoop() == loop)
+                        .toList();
+    }
+
+    @Override
+    public void invalid(GroupCommitWriter.Job job, Fault fault) {
+        job.lane().coreLoop().post(() -> job.whenInvalid().accept(fault));
+    }
+
+    @Override
+    public void full(DiskFullException cause) {
+        publishSpace(LogRoom.DISK_FULL, GroupCommitWriter.diskFull(cause));
+    }
+
+    @Override
+    public void failed(Fault fault) {
+        loops.all().forEach(each -> each.post(() -> each.replicas().fail(fault)));
+    }
+
+    private void publishSpace(LogRoom now, @Nullable Fault cause) {
+        if (now == room) {
+            return;
+        }
+        boolean changed = (now == LogRoom.DISK_FULL) != (room == LogRoom.DISK_FULL);
+        room = now;
+        diskFull = cause;
+        loops.all().forEach(each -> each.post(() -> each.replicas().room(now, cause)));
+        if (changed) {
+            loops.first()
+                    .post(
+                            () -> {
+                                logDiskState(cause, loops.first().clock().nanoTime());
+                                listener.diskFull(cause);
+                            });
+        }
+    }
+
+    /** Logs a full or recovered disk. Rate-limited, because a nearly full disk can alternate. */
+    private void logDiskState(@Nullable Fault full, long nowNanos) {
+        if (full == null && loggedFull) {
+            loggedFull = false;
+            LOG.info("The disk has free space again; this host accepts entries");
+        } else if (full != null
+                && (!everReported || nowNanos - reportedNanos >= REPORT_INTERVAL_NANOS)) {
+            LOG.error(
+                    "{}{}",
+                    full,
+                    suppressed == 0 ? "" : " (" + suppressed + " times since the last report)");
+            everReported = true;
+            loggedFull = true;
+            reportedNanos = nowNanos;
+            suppressed = 0;
+        } else if (full != null) {
+            suppressed++;
+        }
+    }
+}

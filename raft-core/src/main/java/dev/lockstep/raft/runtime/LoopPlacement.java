@@ -1,0 +1,128 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.apply.ApplyQueue;
+import dev.lockstep.raft.runtime.loop.GroupTasks;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.spi.EventLoop;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Assigns each group its loops. The assignment lasts while the group is open or has queued work, so
+ * a reopened group's tasks run after those of its previous replica. Thread-safe.
+ */
+final class LoopPlacement {
+    private final List<CoreLoop> coreLoops;
+    private final ApplyLoops applyLoops;
+    private final List<EventLoop> snapshotLoops;
+    private final Map<GroupId, Assignment> assignments = new HashMap<>();
+
+    /** Releases that are waiting for a group's queued work. */
+    private final Set<PendingRelease> releases = new LinkedHashSet<>();
+
+    private int placed;
+
+    /** The loops of one group. */
+    static final class Assignment {
+        final CoreLoop host;
+
+        final ApplyQueue apply;
+
+        final GroupTasks snapshot;
+
+        private int holders;
+
+        private Assignment(CoreLoop host, ApplyQueue apply, GroupTasks snapshot) {
+            this.host = host;
+            this.apply = apply;
+            this.snapshot = snapshot;
+        }
+    }
+
+    private static final class PendingRelease {
+        final CompletableFuture<Void> idle;
+
+        PendingRelease(CompletableFuture<Void> idle) {
+            this.idle = idle;
+        }
+    }
+
+    LoopPlacement(List<CoreLoop> coreLoops, ApplyLoops applyLoops, List<EventLoop> snapshotLoops) {
+        this.coreLoops = coreLoops;
+        this.applyLoops = applyLoops;
+        this.snapshotLoops = List.copyOf(snapshotLoops);
+    }
+
+    /** Returns the group's loops, assigning them if necessary. {@link #release} must follow. */
+    synchronized Assignment acquire(GroupId group) {
+        Assignment assignment = assignments.get(group);
+        if (assignment == null) {
+            assignment =
+                    new Assignment(
+                            coreLoops.get(placed % coreLoops.size()),
+                            applyLoops.queue(group),
+                            new GroupTasks(
+                                    snapshotLoops.get(placed % snapshotLoops.size())::execute));
+            placed = (placed + 1) & Integer.MAX_VALUE;
+            assignments.put(group, assignment);
+        }
+        assignment.holders++;
+        return assignment;
+    }
+
+    /**
+     * Releases an assignment after the work that is already queued.
+     *
+     * @param idle completed on one of the group's loops when that work has finished
+     */
+    void release(GroupId group, CompletableFuture<Void> idle) {
+        PendingRelease pending = new PendingRelease(idle);
+        Assignment assignment;
+        synchronized (this) {
+            assignment = Objects.requireNonNull(assignments.get(group));
+            releases.add(pending);
+        }
+        assignment.apply.execute(
+                () ->
+                        assignment.snapshot.whenDone(
+                                () -> finishRelease(group, assignment, pending)));
+    }
+
+    private void finishRelease(GroupId group, Assignment assignment, PendingRelease pending) {
+        synchronized (this) {
+            releases.remove(pending);
+            assignment.holders--;
+            if (assignment.holders == 0) {
+                assignments.remove(group);
+                applyLoops.release(assignment.apply);
+            }
+        }
+        pending.idle.complete(null);
+    }
+
+    /**
+     * Fails the pending releases during shutdown, so that callers do not wait for stuck work
+     * forever.
+     */
+    void failPendingReleases() {
+        List<PendingRelease> stuck;
+        synchronized (this) {
+            stuck = List.copyOf(releases);
+        }
+        stuck.forEach(pending -> pending.idle.completeExceptionally(stillRunning()));
+    }
+
+    private static OutcomeUnknown stillRunning() {
+        return new OutcomeUnknown(
+                "the host is closed, but this group's state machine or a snapshot of "
+                        + "it is still running");
+    }
+}

@@ -1,0 +1,104 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.replica.HostFailureDetector;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.Transport;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Routes each incoming message to its group's core loop, and connection events to all core loops.
+ * Called on the transport's threads.
+ */
+final class TransportReceiver implements Transport.Receiver {
+    private static final Logger LOG = LoggerFactory.getLogger(TransportReceiver.class);
+
+    private final CoreLoops loops;
+    private final HostFailureDetector failureDetector;
+    private final LogStore store;
+    private final RaftListener listener;
+
+    TransportReceiver(
+            CoreLoops loops,
+            HostFailureDetector failureDetector,
+            LogStore store,
+            RaftListener listener) {
+        this.loops = loops;
+        this.failureDetector = failureDetector;
+        this.store = store;
+        this.listener = listener;
+    }
+
+    @Override
+    public PeerBoots peerBoots() {
+        return store.peerBoots();
+    }
+
+    @Override
+    public void received(Envelope envelope) {
+        failureDetector.heard(envelope.from().node());
+        if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {
+            answerUnopened(envelope, probe);
+        } else {
+            loops.loopOf(envelope.group()).received(envelope);
+        }
+    }
+
+    /**
+     * Answers a bootstrap probe for a group that is not open, by reporting that this host stores
+     * nothing for it. If the host has a stored replica or is an initial voter, the replica must
+     * answer once it is open.
+     */
+    private void answerUnopened(Envelope request, FoundingState probe) {
+        HostIdentity self = store.identity();
+        if (!probe.answer()
+                && !probe.initialNodes().contains(self.node())
+                && !store.holds(request.group())) {
+            ReplicaId sender = new ReplicaId(self.node(), self.incarnation());
+            FoundingState nothing = new FoundingState(List.of(), null, true);
+            loops.first()
+                    .post(
+                            () ->
+                                    loops.first()
+                                            .send(
+                                                    request.from().node(),
+                                                    sender,
+                                                    request.group(),
+                                                    nothing));
+        }
+    }
+
+    /** Only the first loop needs this signal; posting a message wakes the others. */
+    @Override
+    public void endOfBatch() {
+        loops.first().endOfBatch();
+    }
+
+    @Override
+    public void connected(NodeId peer) {
+        LOG.debug("Connected to {}", peer);
+        loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, true)));
+    }
+
+    @Override
+    public void disconnected(NodeId peer) {
+        LOG.debug("Disconnected from {}", peer);
+        loops.first().post(() -> failureDetector.disconnected(peer));
+        loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, false)));
+    }
+
+    @Override
+    public void refused(@Nullable NodeId peer, Fault fault) {
+        loops.first().post(() -> listener.peerRefused(peer, fault));
+    }
+}

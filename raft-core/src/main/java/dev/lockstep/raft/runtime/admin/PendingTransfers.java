@@ -1,0 +1,65 @@
+package dev.lockstep.raft.runtime.admin;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Tracks pending leadership transfers. Confined to the core loop. */
+final class PendingTransfers {
+    private final Map<Long, Waiter<NodeId>> waiting = new TreeMap<>();
+    private long lastId;
+
+    long add(Waiter<NodeId> waiter) {
+        lastId++;
+        waiting.put(lastId, waiter);
+        return lastId;
+    }
+
+    void aborted(long id, String reason) {
+        Waiter<NodeId> waiter = waiting.remove(id);
+        if (waiter != null) {
+            waiter.fail(
+                    new NotDone(
+                            NotDone.Reason.REFUSED, "leadership was not transferred: " + reason));
+        }
+    }
+
+    /**
+     * Fails a transfer that may still succeed: the target was told to campaign, or the leader
+     * stepped down.
+     */
+    void unknown(long id, String reason) {
+        Waiter<NodeId> waiter = waiting.remove(id);
+        if (waiter != null) {
+            waiter.fail(
+                    new OutcomeUnknown(
+                            "the leadership transfer was not confirmed, but may still"
+                                    + " complete: "
+                                    + reason));
+        }
+    }
+
+    /** Completes all transfers with the new leader. */
+    void succeeded(NodeId leader) {
+        takeAll().forEach(waiter -> waiter.succeed(leader));
+    }
+
+    /**
+     * Fails all transfers as unknown when the replica stops, since a target may still take over.
+     */
+    void failAll(NotDone cause) {
+        for (long id : List.copyOf(waiting.keySet())) {
+            unknown(id, cause.getMessage());
+        }
+    }
+
+    private List<Waiter<NodeId>> takeAll() {
+        List<Waiter<NodeId>> all = new ArrayList<>(waiting.values());
+        waiting.clear();
+        return all;
+    }
+}

@@ -1,0 +1,39 @@
+package dev.lockstep.raft.runtime.admin;
+
+import dev.lockstep.raft.model.RaftException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * The future of an administrative request. The first outcome wins.
+ *
+ * @param executor completes the future, and so runs its dependent stages
+ */
+public record Waiter<T>(CompletableFuture<T> future, Executor executor) {
+    /** The most administrative requests that may be pending in one group. */
+    public static final int MAX_WAITERS = 10_000;
+
+    public Waiter(Executor executor) {
+        this(new CompletableFuture<>(), executor);
+    }
+
+    /**
+     * Removes completed and cancelled waiters once a list reaches twice the limit on pending
+     * requests.
+     */
+    public static <W> void sweep(List<W> waiting, Function<W, Waiter<?>> waiter) {
+        if (waiting.size() >= 2 * MAX_WAITERS) {
+            waiting.removeIf(each -> waiter.apply(each).future.isDone());
+        }
+    }
+
+    public void succeed(T answer) {
+        executor.execute(() -> future.complete(answer));
+    }
+
+    public void fail(RaftException cause) {
+        executor.execute(() -> future.completeExceptionally(cause));
+    }
+}

@@ -1,0 +1,386 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.applied.AppliedState;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies committed entries to the sessions and the state machine. Methods enqueue their work on
+ * the group's apply queue, which runs it in submission order on an apply thread.
+ */
+public final class Applier {
+    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
+
+    private final GroupId group;
+    private final GroupLogger log;
+    private final StateMachine machine;
+
+    /** Null unless the state machine is durable. */
+    private final @Nullable DurableMachineState durable;
+
+    private final Executor applyQueue;
+    private final LongConsumer applied;
+    private final Consumer<Fault> failed;
+    private final Consumer<StateHash> hashed;
+    private final Clock clock;
+    private final RaftMetrics metrics;
+    private final QueryRunner queries;
+    private final AppliedState state = new AppliedState();
+    private final UnaryOperator<Payload> machineAtCurrent = this::runMachine;
+
+    /** The entry being applied. */
+    private @Nullable Entry current;
+
+    /** Set after a failure. The state machine is not called again. */
+    private volatile boolean stopped;
+
+    /** A failure that has not been reported yet, or null. */
+    private @Nullable Throwable unreportedFailure;
+
+    private volatile boolean closed;
+
+    private volatile boolean hasSessions;
+
+    /** The index of the last entry reflected in the state machine. */
+    private long appliedIndex;
+
+    /** The index expected next, or 0 after opening or restoring a snapshot. */
+    private long nextIndex;
+
+    /** Completions of the current batch, held until the durable state machine commits it. */
+    private final List<Runnable> uncommitted = new ArrayList<>();
+
+    /**
+     * Creates an applier. All callbacks run on the apply thread.
+     *
+     * @param durable null unless the state machine is durable
+     * @param applied receives the last index of each batch
+     * @param failed receives the fault that stops the applier
+     * @param hashed receives the state hash at each {@code COMPARE_STATE} entry
+     */
+    public Applier(
+            GroupId group,
+            GroupLogger log,
+            StateMachine machine,
+            @Nullable DurableMachineState durable,
+            Executor applyQueue,
+            LongConsumer applied,
+            Consumer<Fault> failed,
+            Consumer<StateHash> hashed,
+            Clock clock,
+            RaftMetrics metrics) {
+        this.group = group;
+        this.log = log;
+        this.machine = machine;
+        this.durable = durable;
+        this.appliedIndex = durable == null ? 0 : durable.reached().index();
+        this.applyQueue = applyQueue;
+        this.applied = applied;
+        this.failed = failed;
+        this.hashed = hashed;
+        this.clock = clock;
+        this.metrics = metrics;
+        this.queries =
+                new QueryRunner(
+                        group, machine, durable, applyQueue, () -> stopped, () -> appliedIndex);
+    }
+
+    public QueryRunner queries() {
+        return queries;
+    }
+
+    /**
+     * Enqueues a batch of committed entries.
+     *
+     * @param waiting the proposal waiting for each entry, or null where there is none
+     */
+    public void apply(List<Entry> entries, @Nullable Proposal[] waiting) {
+        if (metrics == RaftMetrics.NONE) {
+            applyQueue.execute(() -> applyNow(entries, waiting));
+        } else {
+            long submittedNanos = clock.nanoTime();
+            applyQueue.execute(() -> applyMeasured(entries, waiting, submittedNanos));
+        }
+    }
+
+    /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */
+    public void close() {
+        closed = true;
+    }
+
+    /**
+     * Enqueues a capture of the state for a snapshot. Both callbacks run on the apply thread.
+     *
+     * @param byReference whether to omit the state machine's state, which it stores itself
+     * @param failed receives the exception if the capture fails; applying continues
+     */
+    public void capture(
+            boolean byReference, Consumer<CapturedState> then, Consumer<Throwable> failed) {
+        applyQueue.execute(
+                () -> {
+                    if (stopped || closed) {
+                        return;
+                    }
+                    CapturedState captured;
+                    try {
+                        captured =
+                                new CapturedState(
+                                        state.save(), byReference ? null : machine.snapshot());
+                    } catch (Throwable e) {
+                        failed.accept(e);
+                        return;
+                    }
+                    then.accept(captured);
+                });
+    }
+
+    /**
+     * Enqueues a restore from a durable snapshot.
+     *
+     * @param then runs on the apply thread if the restore succeeds
+     */
+    public void restore(SnapshotStore store, SnapshotMeta meta, Runnable then) {
+        applyQueue.execute(
+                () -> {
+                    if (!stopped && !closed) {
+                        restoreNow(store, meta, then);
+                    }
+                });
+    }
+
+    /**
+     * Syncs a durable state machine on the calling thread, covering at least all batches applied so
+     * far. A failure stops the applier.
+     */
+    public void syncDurableState() throws IOException {
+        if (durable != null) {
+            try {
+                durable.sync();
+            } catch (Throwable e) {
+                stopped = true;
+                throw e;
+            }
+        }
+    }
+
+    /** Returns whether applying has failed, in which case the replica will halt. Thread-safe. */
+    public boolean hasStopped() {
+        return stopped;
+    }
+
+    /** Records that a durable snapshot holds the sessions up to the given index. */
+    public void snapshotIsDurable(long index) {
+        if (durable != null) {
+            applyQueue.execute(() -> durable.snapshotIsDurable(index));
+        }
+    }
+
+    /** Runs a task on the apply thread after all work enqueued so far. */
+    public void afterAll(Runnable then) {
+        applyQueue.execute(then);
+    }
+
+    private void restoreNow(SnapshotStore store, SnapshotMeta meta, Runnable then) {
+        try {
+            Fault fault = new SnapshotRestorer(group, machine, durable, state).restore(store, meta);
+            if (fault == null) {
+                long reached = durable == null ? 0 : durable.reached().index();
+                appliedIndex = Math.max(reached, meta.position().index());
+                nextIndex = 0;
+                hasSessions = state.sessions() > 0;
+                then.run();
+            } else {
+                stopped = true;
+                failed.accept(fault);
+            }
+        } catch (Throwable e) {
+            stopFor(e);
+        }
+    }
+
+    /**
+     * Stops after an unexpected exception. If applying continued, the state machine would miss
+     * entries and the replica would match batches to the wrong proposals.
+     */
+    private void stopFor(Throwable cause) {
+        stopped = true;
+        unreportedFailure = cause;
+        reportFailure();
+    }
+
+    /** Reports the failure. If that runs out of memory, the next batch retries it. */
+    private void reportFailure() {
+        Throwable cause = unreportedFailure;
+        if (cause != null) {
+            failed.accept(ApplyFaults.internalError(group, cause));
+            unreportedFailure = null;
+            log.error(LOG, "{}: internal error while applying entries", group, cause);
+        }
+    }
+
+    private void applyNow(List<Entry> entries, @Nullable Proposal[] waiting) {
+        if (closed) {
+            return;
+        }
+        reportFailure();
+        try {
+            applyAll(entries, waiting);
+        } catch (Throwable e) {
+            stopFor(e);
+        }
+        if (stopped) {
+            failAsUnknown(waiting);
+        }
+    }
+
+    private void applyAll(List<Entry> entries, @Nullable Proposal[] waiting) {
+        long first = entries.get(0).index();
+        if (nextIndex != 0 && first != nextIndex) {
+            throw new IllegalStateException(
+                    "received entry " + first + ", but expected entry " + nextIndex);
+        }
+        nextIndex = entries.get(entries.size() - 1).index() + 1;
+        for (int i = 0; i < entries.size() && !stopped; i++) {
+            applyEntry(entries.get(i), waiting[i]);
+            appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
+        }
+        if (durable != null && !stopped) {
+            commit(durable, entries.get(entries.size() - 1).position());
+        }
+        if (!stopped) {
+            hasSessions = state.sessions() > 0;
+            applied.accept(entries.get(entries.size() - 1).index());
+        }
+    }
+
+    private void applyMeasured(
+            List<Entry> entries, @Nullable Proposal[] waiting, long submittedNanos) {
+        long begunNanos = clock.nanoTime();
+        applyNow(entries, waiting);
+        metrics.applied(
+                group, begunNanos - submittedNanos, clock.nanoTime() - begunNanos, entries.size());
+    }
+
+    private Payload runMachine(Payload command) {
+        Entry entry = Objects.requireNonNull(current);
+        if (durable != null && durable.holds(entry.index())) {
+            return durable.replayResult(entry);
+        }
+        Payload answer =
+                orEmpty(
+                        machine.apply(
+                                new Command(entry.position(), entry.timestampMillis(), command)));
+        if (durable != null) {
+            durable.recordResult(entry, answer);
+        }
+        return answer;
+    }
+
+    /**
+     * Treats a null result from the state machine as empty, so that the request still completes.
+     */
+    private static Payload orEmpty(@Nullable Payload answer) {
+        return answer == null ? Payload.EMPTY : answer;
+    }
+
+    /**
+     * Commits the batch before completing its proposals, so that a later query sees their effects.
+     */
+    private void commit(DurableMachineState durable, LogPosition last) {
+        try {
+            durable.commit(last);
+        } catch (Throwable e) {
+            stopped = true;
+            log.error(LOG, "{}: the state machine failed to commit up to {}", group, last, e);
+            failed.accept(ApplyFaults.notCommitted(group, last, e));
+            return;
+        }
+        uncommitted.forEach(Runnable::run);
+        uncommitted.clear();
+    }
+
+    private void applyEntry(Entry entry, @Nullable Proposal proposal) {
+        Payload result;
+        try {
+            current = entry;
+            if (durable != null) {
+                durable.clearObsolete();
+            }
+            result = state.apply(entry, machineAtCurrent);
+            // A durable state that is already past this entry cannot supply its hash.
+            if (entry.kind() == EntryKind.COMPARE_STATE
+                    && (durable == null || !durable.holds(entry.index()))) {
+                hashed.accept(state.hash(machine.stateHash()));
+            }
+        } catch (Throwable e) {
+            stopped = true;
+            log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
+            failed.accept(ApplyFaults.machineThrew(group, entry.position(), e));
+            return;
+        }
+        if (proposal != null && result != null) {
+            Payload answer = result;
+            if (durable == null) {
+                proposal.completion.done(entry.index(), answer);
+            } else {
+                uncommitted.add(() -> proposal.completion.done(entry.index(), answer));
+            }
+        }
+    }
+
+    /**
+     * Enqueues a check for idle sessions.
+     *
+     * @param then runs on the apply thread if an expiry entry is needed
+     */
+    void checkIdleSessions(long entryMillis, long idleMillis, Runnable then) {
+        applyQueue.execute(
+                () -> {
+                    if (!stopped && state.needsExpiry(entryMillis, idleMillis)) {
+                        then.run();
+                    }
+                });
+    }
+
+    /** Returns whether a session was open after the last applied batch. Thread-safe. */
+    boolean hasSessions() {
+        return hasSessions;
+    }
+
+    private void failAsUnknown(@Nullable Proposal[] waiting) {
+        for (Proposal proposal : waiting) {
+            if (proposal != null) {
+                proposal.completion.unknown(
+                        new OutcomeUnknown(
+                                "the command is committed, but the state machine of group "
+                                        + group
+                                        + " has stopped on this replica"));
+            }
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.runtime.loop.Throwables;
+
+/** Builds the faults that stop a replica from applying entries. */
+public final class ApplyFaults {
+    /** Explains how to reset one group without affecting the others in its directory. */
+    static final String RESET_ADVICE =
+            ". Otherwise, reset only this group's replica: close it, call "
+                    + "RaftHost.removeThoughMember, open it with an empty store, and replace "
+                    + "this node using changeMembers.";
+
+    private ApplyFaults() {}
+
+    static Fault machineThrew(GroupId group, LogPosition at, Throwable cause) {
+        return new Fault(
+                Fault.Code.STATE_MACHINE_FAILED,
+                "the state machine of group "
+                        + group
+                        + " threw at entry "
+                        + at
+                        + ": "
+                        + Throwables.text(cause)
+                        + ". The entry is committed and skipping it would make the replicas "
+                        + "diverge, so this replica has stopped before it. Fix the state "
+                        + "machine and open the group again.");
+    }
+
+    static Fault notCommitted(GroupId group, LogPosition last, Throwable cause) {
+        return storeFailed(group, "commit entries up to " + last + " to its store", cause);
+    }
+
+    public static Fault notSynced(GroupId group, LogPosition last, Throwable cause) {
+        return storeFailed(group, "sync its store up to " + last, cause);
+    }
+
+    private static Fault storeFailed(GroupId group, String toDo, Throwable cause) {
+        return new Fault(
+                Fault.Code.STATE_MACHINE_FAILED,
+                "the state machine of group "
+                        + group
+                        + " failed to "
+                        + toDo
+                        + ": "
+                        + Throwables.text(cause)
+                        + ". The contents of the store are unknown, so this replica has stopped"
+                        + " without compacting its log. Repair the store and open the group "
+                        + "again; the missing entries are then reapplied. After a disk failure,"
+                        + " reboot first unless the store rewrites its data on opening: the "
+                        + "page cache may hold data that is not on disk.");
+    }
+
+    /** Returns the fault for a failure in the runtime itself, not in the state machine or disk. */
+    static Fault internalError(GroupId group, Throwable cause) {
+        return new Fault(
+                Fault.Code.BUG,
+                "internal error while applying entries of group "
+                        + group
+                        + ": "
+                        + Throwables.text(cause)
+                        + ". Committed entries cannot be skipped, so this replica has stopped. "
+                        + "Acknowledged writes are safe. Open the group again. Unless the "
+                        + "process ran out of memory, please report this with the log output.");
+    }
+}

@@ -1,0 +1,95 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.spi.EventLoop;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/** Runs the apply queues of several groups in turn on one loop. Thread-safe. */
+public final class ApplyScheduler {
+    /** The number of turns after which the loop may run its other tasks. */
+    private static final int MAX_TURNS_PER_RUN = 16;
+
+    private final ConcurrentLinkedQueue<ApplyQueue> due = new ConcurrentLinkedQueue<>();
+    private volatile Worker worker;
+
+    /** The slow queue that is blocking others, or null. */
+    private volatile @Nullable ApplyQueue blockedBy;
+
+    /** Runs queues on one loop. It is replaced if that loop is blocked. */
+    private final class Worker implements Runnable {
+        final EventLoop loop;
+        private final AtomicBoolean scheduled = new AtomicBoolean();
+
+        /** The running queue, or null between turns. */
+        private volatile @Nullable ApplyQueue running;
+
+        Worker(EventLoop loop) {
+            this.loop = loop;
+        }
+
+        void schedule() {
+            if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
+                loop.execute(this);
+            }
+        }
+
+        @Override
+        public void run() {
+            scheduled.set(false);
+            try {
+                for (int i = 0; i < MAX_TURNS_PER_RUN && worker == this; i++) {
+                    ApplyQueue next = due.poll();
+                    if (next == null) {
+                        break;
+                    }
+                    running = next;
+                    next.run();
+                }
+            } finally {
+                running = null;
+                if (!due.isEmpty()) {
+                    worker.schedule();
+                }
+            }
+        }
+    }
+
+    ApplyScheduler(EventLoop loop) {
+        worker = new Worker(loop);
+    }
+
+    /** Schedules a queue that has tasks. */
+    void add(ApplyQueue queue) {
+        due.add(queue);
+        worker.schedule();
+    }
+
+    public EventLoop loop() {
+        return worker.loop;
+    }
+
+    /** Returns the running queue, or null. */
+    @Nullable ApplyQueue running() {
+        return worker.running;
+    }
+
+    void blockedBy(@Nullable ApplyQueue queue) {
+        blockedBy = queue;
+    }
+
+    @Nullable ApplyQueue blockedBy() {
+        return blockedBy;
+    }
+
+    boolean hasWaiting() {
+        return !due.isEmpty();
+    }
+
+    /** Moves the waiting queues to another loop. The running queue stays on the old one. */
+    void moveTo(EventLoop other) {
+        Worker next = new Worker(other);
+        worker = next;
+        next.schedule();
+    }
+}

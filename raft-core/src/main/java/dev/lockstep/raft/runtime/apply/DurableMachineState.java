@@ -1,0 +1,156 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.Note;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Tracks a {@link DurableStateMachine}'s position and builds the notes for each commit. Replayed
+ * entries up to that position skip the state machine. They only rebuild the sessions and the log
+ * hash, starting from the last snapshot.
+ *
+ * <p>Confined to the apply queue, except for {@link #sync}.
+ */
+public final class DurableMachineState {
+    /** The key of the {@link PositionNote} note. Session results use log indexes as keys. */
+    static final long POSITION_KEY = 0;
+
+    private final DurableStateMachine machine;
+    private final long groupKey;
+    private final UUID incarnation;
+    private final SessionResultNotes answers;
+
+    /**
+     * Whether the store holds obsolete state, such as that of an earlier incarnation. It may be the
+     * last copy, so it is kept until there is committed data to replace it.
+     */
+    private boolean obsolete;
+
+    private LogPosition reached;
+
+    /** The results of all session commands after this index are stored. */
+    private long answersFrom;
+
+    /** The index of the newest durable snapshot. */
+    private long newestSnapshot;
+
+    /** The index of the previous snapshot, which is the fallback if the newest is corrupt. */
+    private long olderSnapshot;
+
+    DurableMachineState(
+            DurableStateMachine machine,
+            PositionNote positionNote,
+            SessionResultNotes answers,
+            boolean obsolete) {
+        this.machine = machine;
+        this.groupKey = positionNote.groupKey();
+        this.incarnation = positionNote.incarnation();
+        this.reached = positionNote.reached();
+        this.answersFrom = positionNote.answersFrom();
+        this.answers = answers;
+        this.obsolete = obsolete;
+    }
+
+    /** Returns whether the store holds obsolete state, which must not be read. */
+    boolean isObsolete() {
+        return obsolete;
+    }
+
+    /**
+     * Clears obsolete state. Called before committed, locally durable data is applied or restored.
+     */
+    void clearObsolete() throws IOException {
+        if (obsolete) {
+            machine.clear();
+            machine.sync();
+            obsolete = false;
+        }
+    }
+
+    /** Returns the last entry committed to the store. */
+    public LogPosition reached() {
+        return reached;
+    }
+
+    /** Returns whether the store includes the effects of the entry at the index. */
+    boolean holds(long index) {
+        return index <= reached.index();
+    }
+
+    /** Returns whether sessions at the given index can be replayed up to the store's position. */
+    boolean canReplayFrom(long index) {
+        return index <= reached.index() && index >= answersFrom;
+    }
+
+    /** Returns the result of a command whose effects are already in the store. */
+    Payload replayResult(Entry entry) {
+        if (entry.kind() != EntryKind.SESSION_COMMAND) {
+            return Payload.EMPTY; // no client is waiting for it
+        }
+        Payload answer = answers.take(entry.index());
+        if (answer == null) {
+            throw new IllegalStateException(
+                    "the durable state at "
+                            + reached
+                            + " has no note with the result of this session command");
+        }
+        return answer;
+    }
+
+    /** Records the result of a command that the state machine has run. */
+    void recordResult(Entry entry, Payload answer) {
+        if (entry.kind() == EntryKind.SESSION_COMMAND) {
+            answers.add(entry.index(), answer);
+        }
+    }
+
+    /** Commits a batch, unless the store already includes it. */
+    void commit(LogPosition last) throws IOException {
+        if (holds(last.index())) {
+            return;
+        }
+        assert !obsolete : last + " would be committed on top of obsolete state";
+        List<Note> notes = new ArrayList<>();
+        if (olderSnapshot > answersFrom) {
+            answers.forgetUpTo(olderSnapshot, notes);
+            answersFrom = olderSnapshot;
+        }
+        answers.commit(last.index(), notes);
+        commit(last, notes);
+    }
+
+    /** Commits the store after a snapshot has replaced its contents. */
+    void restored(LogPosition position) throws IOException {
+        List<Note> notes = new ArrayList<>();
+        answers.forgetAll(notes);
+        answersFrom = position.index();
+        commit(position, notes);
+    }
+
+    private void commit(LogPosition position, List<Note> notes) throws IOException {
+        PositionNote positionNote = new PositionNote(groupKey, incarnation, position, answersFrom);
+        notes.add(new Note(POSITION_KEY, positionNote.encode()));
+        machine.commit(notes);
+        reached = position;
+    }
+
+    /** Records that a durable snapshot holds the session results up to the index. */
+    void snapshotIsDurable(long index) {
+        if (index > newestSnapshot) {
+            olderSnapshot = newestSnapshot;
+            newestSnapshot = index;
+        }
+    }
+
+    /** Makes all commits so far durable. Called on a snapshot loop. */
+    void sync() throws IOException {
+        machine.sync();
+    }
+}

@@ -1,0 +1,175 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.Note;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens a durable state machine and checks that its store matches the replica's log.
+ *
+ * <p>A correct store never ends before a snapshot by reference, which is taken after a sync of the
+ * store. It never ends after the log, because only durable entries are applied. It can end before a
+ * full snapshot that was fetched but not yet restored.
+ */
+public final class DurableStateOpener {
+    private final GroupId group;
+    private final RecoveredReplica recovered;
+    private final DurableStateMachine machine;
+
+    public DurableStateOpener(
+            GroupId group, RecoveredReplica recovered, DurableStateMachine machine) {
+        this.group = group;
+        this.recovered = recovered;
+        this.machine = machine;
+    }
+
+    /**
+     * Opens the store. Called on the apply thread.
+     *
+     * @throws StorageException if the store does not match the log
+     * @throws IOException if the state machine throws it
+     */
+    public DurableMachineState open() throws IOException {
+        List<Note> notes = machine.open();
+        PositionNote stored = positionIn(notes);
+        if (stored != null && !stored.incarnation().equals(recovered.id().incarnation())) {
+            if (recovered.beganAnew() == null || stored.groupKey() != group.key()) {
+                throw mismatch(
+                        "it belongs to group key "
+                                + stored.groupKey()
+                                + ", incarnation "
+                                + stored.incarnation());
+            }
+            // The replica was reset, so the state built from the old log is obsolete.
+            stored = null;
+        }
+        if (stored != null) {
+            check(stored, recovered.snapshot());
+            if (needsRebuild(stored)) {
+                stored = null;
+            }
+        }
+        if (stored == null) {
+            stored =
+                    new PositionNote(
+                            group.key(), recovered.id().incarnation(), LogPosition.ZERO, 0);
+            check(stored, recovered.snapshot());
+            return new DurableMachineState(
+                    machine, stored, new SessionResultNotes(), !notes.isEmpty());
+        }
+        return new DurableMachineState(machine, stored, resultsIn(notes), false);
+    }
+
+    /**
+     * Returns whether the store must be rebuilt from a complete log, because session results were
+     * lost with a corrupt snapshot. A replica with a compacted log keeps its store instead: it
+     * fetches a snapshot, and the store may be ahead of that.
+     */
+    private boolean needsRebuild(PositionNote stored) {
+        return recovered.snapshot() == null && !recovered.lacksState() && stored.answersFrom() > 0;
+    }
+
+    private @Nullable PositionNote positionIn(List<Note> notes) throws StorageException {
+        for (Note note : notes) {
+            if (note.key() == DurableMachineState.POSITION_KEY && note.value() != null) {
+                try {
+                    return PositionNote.decode(note.value());
+                } catch (IllegalArgumentException e) {
+                    throw mismatch("its position note cannot be read: " + e);
+                }
+            }
+        }
+        if (!notes.isEmpty()) {
+            throw mismatch("its position note is missing");
+        }
+        return null;
+    }
+
+    private SessionResultNotes resultsIn(List<Note> notes) throws StorageException {
+        SessionResultNotes answers = new SessionResultNotes();
+        for (Note note : notes) {
+            if (note.key() != DurableMachineState.POSITION_KEY && note.value() != null) {
+                try {
+                    answers.load(note.key(), note.value());
+                } catch (IllegalArgumentException e) {
+                    throw mismatch("a note cannot be read: " + e);
+                }
+            }
+        }
+        return answers;
+    }
+
+    private void check(PositionNote stored, @Nullable SnapshotMeta snapshot)
+            throws StorageException {
+        LogPosition reached = stored.reached();
+        LogPosition begin = snapshot == null ? recovered.base() : snapshot.position();
+        boolean isReference = snapshot != null && snapshot.byReference();
+        if (reached.index() < begin.index() && !isReference) {
+            return; // the store will be restored from the snapshot
+        }
+        if (reached.index() < begin.index()) {
+            throw mismatch(
+                    "it ends at "
+                            + reached
+                            + ", but had reported entries up to "
+                            + begin
+                            + " as durable");
+        }
+        if (reached.index() > recovered.lastIndex()) {
+            throw new StorageException(
+                    new Fault(
+                            Fault.Code.LOG_REVERTED,
+                            "the log of group "
+                                    + group
+                                    + " on "
+                                    + recovered.id()
+                                    + " ends at "
+                                    + recovered.lastIndex()
+                                    + ", but its state machine's store holds "
+                                    + reached
+                                    + ". The log has reverted to an older state, so this "
+                                    + "replica may have lost votes or acknowledged entries. "
+                                    + "Nothing was changed, and the replica was not started. "
+                                    + "Restore the newest directory, or remove this node from "
+                                    + "the group and add it again with an empty directory and "
+                                    + "an empty store."));
+        }
+        if (recovered.termAt(reached.index()) != reached.term()) {
+            throw mismatch(
+                    "it ends at "
+                            + reached
+                            + ", where the log has an entry of term "
+                            + recovered.termAt(reached.index()));
+        }
+        if (stored.answersFrom() > begin.index() && isReference) {
+            throw mismatch(
+                    "it holds session results only after index "
+                            + stored.answersFrom()
+                            + ", but the newest readable snapshot is at "
+                            + begin);
+        }
+    }
+
+    private StorageException mismatch(String what) {
+        return new StorageException(
+                new Fault(
+                        Fault.Code.STATE_MISMATCH,
+                        "the state machine's store for group "
+                                + group
+                                + " does not match replica "
+                                + recovered.id()
+                                + ": "
+                                + what
+                                + ". Nothing was changed, and the replica was not started. Open"
+                                + " it with the store that belongs to this directory"
+                                + ApplyFaults.RESET_ADVICE));
+    }
+}

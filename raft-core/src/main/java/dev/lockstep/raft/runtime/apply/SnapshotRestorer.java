@@ -1,0 +1,154 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.applied.AppliedState;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.spi.SnapshotReader;
+import dev.lockstep.raft.spi.SnapshotSection;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.InputStream;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces the applied state with a snapshot. Runs on the apply thread. */
+final class SnapshotRestorer {
+    private final GroupId group;
+    private final StateMachine machine;
+    private final @Nullable DurableMachineState durable;
+    private final AppliedState state;
+
+    SnapshotRestorer(
+            GroupId group,
+            StateMachine machine,
+            @Nullable DurableMachineState durable,
+            AppliedState state) {
+        this.group = group;
+        this.machine = machine;
+        this.durable = durable;
+        this.state = state;
+    }
+
+    /** Returns null on success, or the fault that has left the state unknown. */
+    @Nullable Fault restore(SnapshotStore store, SnapshotMeta meta) {
+        try {
+            List<SnapshotId> all = store.list(group);
+            for (SnapshotId id : all) {
+                if (id.position().equals(meta.position())) {
+                    Fault fault = restore(store.open(group, id), id);
+                    if (fault != null && fault.code() == Fault.Code.SNAPSHOT_CORRUPT) {
+                        store.setAside(group, id.position());
+                    }
+                    return fault;
+                }
+            }
+            return new Fault(
+                    Fault.Code.SNAPSHOT_CORRUPT,
+                    "the snapshot at "
+                            + meta.position()
+                            + " of group "
+                            + group
+                            + " has disappeared, and it held this replica's state. Open the "
+                            + "group again to find out what can be recovered.");
+        } catch (Throwable e) {
+            return unreadable(meta.position().toString(), e);
+        }
+    }
+
+    private @Nullable Fault restore(InputStream file, SnapshotId id) {
+        SnapshotReader reader = null;
+        try (InputStream in = new BufferedInputStream(file, 1 << 16)) {
+            reader = new SnapshotReader(in, "snapshot " + id + " of group " + group);
+            state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
+            if (durable != null && durable.canReplayFrom(id.position().index())) {
+                return null; // the durable store already includes this snapshot
+            }
+            if (reader.meta().byReference()) {
+                return missingStore(id);
+            }
+            if (durable != null) {
+                durable.clearObsolete();
+            }
+            machine.restore(new DataInputStream(reader.section(SnapshotSection.APPLICATION)));
+            reader.finish();
+            if (durable != null) {
+                durable.restored(id.position());
+            }
+            return null;
+        } catch (Throwable e) {
+            StorageException damage = reader == null ? null : reader.damage();
+            if (damage != null || e instanceof StorageException) {
+                return unreadable(id.toString(), damage != null ? damage : (StorageException) e);
+            }
+            return new Fault(
+                    Fault.Code.STATE_MACHINE_FAILED,
+                    "the state machine of group "
+                            + group
+                            + " could not restore snapshot "
+                            + id
+                            + ": "
+                            + Throwables.text(e)
+                            + ". The snapshot is intact but was not loaded, so this replica has"
+                            + " stopped. Fix the state machine and open the group again.");
+        }
+    }
+
+    private Fault missingStore(SnapshotId id) {
+        return new Fault(
+                Fault.Code.STATE_MISMATCH,
+                "snapshot "
+                        + id
+                        + " of group "
+                        + group
+                        + " holds no state: it refers to the store of a durable state machine, "
+                        + "and this state machine does not have that data. Nothing was changed,"
+                        + " and this replica has stopped. Open it with the original state "
+                        + "machine and its store"
+                        + ApplyFaults.RESET_ADVICE);
+    }
+
+    private Fault unreadable(String which, Throwable e) {
+        if (e instanceof OutOfMemoryError error) {
+            return new Fault(
+                    Fault.Code.STORAGE_FAILED,
+                    "snapshot "
+                            + which
+                            + " of group "
+                            + group
+                            + " cannot be read, so this replica has stopped: "
+                            + Throwables.outOfMemory(error));
+        }
+        Fault known =
+                e instanceof StorageException named
+                        ? named.fault()
+                        : new Fault(
+                                Fault.Code.STORAGE_FAILED,
+                                "snapshot "
+                                        + which
+                                        + " of group "
+                                        + group
+                                        + " cannot be read: "
+                                        + Throwables.text(e)
+                                        + ".");
+        String advice =
+                known.code() == Fault.Code.STORAGE_FAILED
+                        ? " Check the disk, then open the group again to retry the read."
+                        : " When reopened, it replays its log if the log is complete. "
+                                + "Otherwise it asks the other members for a snapshot, and "
+                                + "still votes while it waits.";
+        return new Fault(
+                known.code(),
+                known.message()
+                        + " The snapshot held the state of group "
+                        + group
+                        + ", so this replica has stopped."
+                        + advice);
+    }
+}

@@ -1,0 +1,9 @@
+/**
+ * Runs state machines: applies entries, answers queries, captures and restores state, and tracks
+ * durable stores. The core loop submits work to a group's apply queue, which runs it in order on an
+ * apply thread.
+ */
+@NullMarked
+package dev.lockstep.raft.runtime.apply;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,80 @@
+package dev.lockstep.raft.runtime.loop;
+
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the thread that completes a client's future and runs its dependent stages. It is never a
+ * core loop, because the stages may be slow. Failures also avoid the apply thread, where a state
+ * machine may be stuck.
+ */
+public final class Callbacks implements Executor {
+    private final Executor completionLoop;
+    private final @Nullable ApplicationExecutor application;
+
+    /** The thread that is running a task of the completion loop, if any. */
+    private volatile @Nullable Thread completionThread;
+
+    /**
+     * Creates the dispatcher for one host.
+     *
+     * @param completionLoop delivers the results that do not come from the local state machine
+     * @param application the application's executor, or null to run callbacks on the host's loops
+     */
+    public Callbacks(Executor completionLoop, @Nullable ApplicationExecutor application) {
+        this.completionLoop = task -> completionLoop.execute(() -> runOnCompletionLoop(task));
+        this.application = application;
+    }
+
+    private void runOnCompletionLoop(Runnable task) {
+        Thread outer = completionThread;
+        completionThread = Thread.currentThread();
+        try {
+            task.run();
+        } finally {
+            completionThread = outer;
+        }
+    }
+
+    public Executor completionLoop() {
+        return completionLoop;
+    }
+
+    public boolean inCompletionLoop() {
+        return completionThread == Thread.currentThread();
+    }
+
+    public boolean inApplicationExecutor() {
+        return application != null && application.isRunningOnCurrentThread();
+    }
+
+    /**
+     * Dispatches from any thread. Goes through the completion loop, because the application's
+     * executor may run the task inline or block.
+     */
+    @Override
+    public void execute(Runnable callback) {
+        completionLoop.execute(() -> fromLoop(callback));
+    }
+
+    /** Dispatches from an apply thread or the completion loop. */
+    public void fromLoop(Runnable callback) {
+        if (application == null) {
+            callback.run();
+        } else {
+            application.execute(callback);
+        }
+    }
+
+    /** Returns whether the caller is a callback that the application's executor rejected. */
+    public boolean inFallbackLoop() {
+        return application != null && application.inLoop();
+    }
+
+    /** Closes the fallback loop. Called after the rest of the host has stopped. */
+    public void close() {
+        if (application != null) {
+            application.close();
+        }
+    }
+}

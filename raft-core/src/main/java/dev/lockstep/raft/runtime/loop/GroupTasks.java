@@ -1,0 +1,57 @@
+package dev.lockstep.raft.runtime.loop;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/**
+ * Counts one group's tasks on a shared loop, so that a caller can wait for that group alone.
+ * Thread-safe.
+ */
+public final class GroupTasks implements Executor {
+    private final Executor loop;
+    private final List<Runnable> waiting = new ArrayList<>();
+    private int unfinished;
+
+    public GroupTasks(Executor loop) {
+        this.loop = loop;
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        synchronized (this) {
+            unfinished++;
+        }
+        loop.execute(
+                () -> {
+                    try {
+                        task.run();
+                    } finally {
+                        finished();
+                    }
+                });
+    }
+
+    private void finished() {
+        List<Runnable> actions = List.of();
+        synchronized (this) {
+            unfinished--;
+            if (unfinished == 0) {
+                actions = List.copyOf(waiting);
+                waiting.clear();
+            }
+        }
+        actions.forEach(Runnable::run);
+    }
+
+    /** Runs an action once no task is pending, immediately if none is. */
+    public void whenDone(Runnable then) {
+        synchronized (this) {
+            if (unfinished > 0) {
+                waiting.add(then);
+                return;
+            }
+        }
+        then.run();
+    }
+}

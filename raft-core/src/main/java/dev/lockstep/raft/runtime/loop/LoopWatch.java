@@ -1,0 +1,211 @@
+package dev.lockstep.raft.runtime.loop;
+
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.RaftListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects stalled loops by periodically submitting a probe task to each. If a probe has not run
+ * within the stall timeout, the loop is reported with its thread's stack. The completion loop sends
+ * the probes, and the other loops take over while it is blocked. Health checks only read the
+ * result.
+ */
+public final class LoopWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(LoopWatch.class);
+
+    /** The minimum interval between reports about one loop. */
+    private static final long REPORT_INTERVAL_NANOS = 30_000_000_000L;
+
+    private static final int FRAMES = 40;
+
+    private final Clock clock;
+    private final long timeoutNanos;
+    private final RaftListener listener;
+    private final List<Probe> probes = new CopyOnWriteArrayList<>();
+    private final ReentrantLock reporting = new ReentrantLock();
+    private @Nullable EventLoop completionLoop;
+
+    /** When the loops were last probed. */
+    private volatile long checkedNanos;
+
+    private volatile boolean closed;
+
+    /** A stalled loop and the duration of the stall. */
+    public record Stalled(String loop, boolean isVital, long nanos) {
+        @Override
+        public String toString() {
+            return "loop " + loop + " has been blocked for " + nanos / 1_000_000 + " ms";
+        }
+    }
+
+    private final class Probe {
+        final String name;
+        final EventLoop loop;
+        final boolean isVital;
+        volatile boolean waits;
+        volatile boolean reported;
+        volatile @Nullable Thread thread;
+        volatile long sentNanos;
+        long reportedNanos = clock.nanoTime() - REPORT_INTERVAL_NANOS;
+        int suppressed;
+
+        Probe(String name, EventLoop loop, boolean isVital) {
+            this.name = name;
+            this.loop = loop;
+            this.isVital = isVital;
+        }
+
+        void send(long now) {
+            if (!waits) {
+                sentNanos = now;
+                waits = true;
+                loop.execute(this::answer);
+            }
+        }
+
+        private void answer() {
+            thread = Thread.currentThread();
+            waits = false;
+            if (reported) {
+                reported = false;
+                LOG.info(
+                        "Loop {} resumed after {} ms",
+                        name,
+                        (clock.nanoTime() - sentNanos) / 1_000_000);
+            }
+        }
+
+        long stalledNanos(long now) {
+            return waits ? now - sentNanos : 0;
+        }
+    }
+
+    public LoopWatch(Clock clock, Duration bound, RaftListener listener) {
+        this.clock = clock;
+        this.timeoutNanos = bound.toNanos();
+        this.listener = listener;
+    }
+
+    /**
+     * Adds a loop to watch. Thread-safe.
+     *
+     * @param isVital whether a stall of this loop fails the liveness check
+     */
+    public void add(String name, EventLoop loop, boolean isVital) {
+        probes.add(new Probe(name, loop, isVital));
+    }
+
+    /** Starts probing from the given loop, which must have been added. */
+    public void start(EventLoop loop) {
+        completionLoop = loop;
+        checkedNanos = clock.nanoTime();
+        probes.forEach(probe -> probe.send(checkedNanos)); // identifies their threads
+        probes.forEach(probe -> scheduleCheck(probe.loop));
+    }
+
+    public void close() {
+        closed = true;
+    }
+
+    private void scheduleCheck(EventLoop loop) {
+        if (!closed) {
+            EventLoop.Cancellation unused =
+                    loop.at(clock.nanoTime() + timeoutNanos / 2, () -> check(loop));
+        }
+    }
+
+    private void check(EventLoop loop) {
+        scheduleCheck(loop);
+        long now = clock.nanoTime();
+        if (closed || (loop != completionLoop && now - checkedNanos < timeoutNanos * 3 / 4)) {
+            return;
+        }
+        if (wasPaused(checkedNanos, now)) {
+            probes.forEach(probe -> probe.sentNanos = now);
+        }
+        checkedNanos = now;
+        probes.forEach(probe -> probe.send(now));
+        if (reporting.tryLock()) { // a listener may be blocking the thread that holds it
+            try {
+                for (Probe probe : probes) {
+                    long nanos = probe.stalledNanos(now);
+                    if (nanos >= timeoutNanos) {
+                        report(probe, nanos, now);
+                    }
+                }
+            } finally {
+                reporting.unlock();
+            }
+        }
+    }
+
+    /**
+     * If no loop has probed for this long, the whole process was paused and no loop is at fault.
+     */
+    private boolean wasPaused(long probedNanos, long now) {
+        return now - probedNanos > 2 * timeoutNanos;
+    }
+
+    /** Returns the loops that are blocked. Has no side effects; any thread may call it. */
+    public List<Stalled> stalled() {
+        List<Stalled> stalled = new ArrayList<>();
+        if (completionLoop == null || closed) {
+            return stalled; // nothing can block in a simulation
+        }
+        long probedNanos = checkedNanos;
+        long now = clock.nanoTime();
+        for (Probe probe : probes) {
+            long nanos = probe.stalledNanos(wasPaused(probedNanos, now) ? probedNanos : now);
+            if (nanos >= timeoutNanos) {
+                stalled.add(new Stalled(probe.name, probe.isVital, nanos));
+            }
+        }
+        return stalled;
+    }
+
+    private void report(Probe probe, long nanos, long now) {
+        if (probe.reported) {
+            return;
+        }
+        if (now - probe.reportedNanos < REPORT_INTERVAL_NANOS) {
+            probe.suppressed++;
+            return;
+        }
+        String stack = stackOf(probe.thread);
+        LOG.warn(
+                "Loop {} has been blocked for {} ms, delaying all its queued tasks{}{}:\n{}",
+                probe.name,
+                nanos / 1_000_000,
+                probe.suppressed == 0
+                        ? ""
+                        : " (seen " + probe.suppressed + " times since the last report)",
+                probe.loop == completionLoop || Threads.isApplyLoop(probe.name)
+                        ? ". Callbacks that block need RaftHost.Builder.callbacks(...)"
+                        : "",
+                stack);
+        probe.reported = true;
+        probe.reportedNanos = now;
+        probe.suppressed = 0;
+        listener.loopStalled(probe.name, Duration.ofNanos(nanos), stack);
+    }
+
+    private static String stackOf(@Nullable Thread thread) {
+        if (thread == null) {
+            return "(its thread is not known yet)";
+        }
+        StackTraceElement[] frames = thread.getStackTrace();
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < Math.min(FRAMES, frames.length); i++) {
+            text.append(i == 0 ? "" : "\n").append(frames[i]);
+        }
+        return text + "\n(thread " + thread.getName() + ", " + thread.getState() + ")";
+    }
+}

@@ -1,0 +1,162 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a replica that any thread may read. The core loop writes it, except that the apply
+ * thread writes the applied index.
+ */
+public final class GroupView {
+    private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
+    private volatile @Nullable Configuration configuration;
+    private volatile long lastIndex;
+    private volatile long commitIndex;
+    private volatile long appliedIndex;
+    private volatile boolean runsOnWitness;
+    private volatile @Nullable Fault diskFull;
+    private volatile @Nullable Fault lastFault;
+    private volatile long uncommittedBytes;
+    private volatile long unappliedBytes;
+    private volatile int pendingProposals;
+    private volatile long snapshotIndex;
+    private volatile @Nullable String noLeaderCause;
+
+    /** A consistent view of the role, term, leader and fault. */
+    public record RoleView(
+            Role role, long term, @Nullable ReplicaId leader, @Nullable Fault fault) {}
+
+    public RoleView roleView() {
+        return roleView;
+    }
+
+    /** Returns the configuration, or null before bootstrap. */
+    public @Nullable Configuration configuration() {
+        return configuration;
+    }
+
+    public long lastIndex() {
+        return lastIndex;
+    }
+
+    public long commitIndex() {
+        return commitIndex;
+    }
+
+    public long appliedIndex() {
+        return appliedIndex;
+    }
+
+    public boolean runsOnWitness() {
+        return runsOnWitness;
+    }
+
+    public @Nullable Fault diskFull() {
+        return diskFull;
+    }
+
+    /** Returns the most recent fault, even if it has cleared. */
+    public @Nullable Fault lastFault() {
+        return lastFault;
+    }
+
+    public long uncommittedBytes() {
+        return uncommittedBytes;
+    }
+
+    public long unappliedBytes() {
+        return unappliedBytes;
+    }
+
+    public int pendingProposals() {
+        return pendingProposals;
+    }
+
+    public long snapshotIndex() {
+        return snapshotIndex;
+    }
+
+    public void diskFull(@Nullable Fault now) {
+        diskFull = now;
+        lastFault = now == null ? lastFault : now;
+    }
+
+    void runsOnWitness(boolean now) {
+        runsOnWitness = now;
+    }
+
+    /**
+     * Copies the core's state after a turn. Writes only changed values, because a volatile write
+     * costs much more than a read.
+     */
+    public void update(RaftCore core, int unfinished) {
+        long last = core.last().index();
+        if (lastIndex != last) {
+            lastIndex = last;
+        }
+        long commit = core.commitIndex();
+        if (commitIndex != commit) {
+            commitIndex = commit;
+        }
+        if (core.self().isWitness()) {
+            appliedIndex = core.appliedIndex(); // a witness bypasses the applier
+        }
+        updateBacklog(core, unfinished);
+    }
+
+    private void updateBacklog(RaftCore core, int unfinished) {
+        long uncommitted = core.uncommittedBytes();
+        if (uncommittedBytes != uncommitted) {
+            uncommittedBytes = uncommitted;
+        }
+        long unapplied = core.unappliedBytes();
+        if (unappliedBytes != unapplied) {
+            unappliedBytes = unapplied;
+        }
+        if (pendingProposals != unfinished) {
+            pendingProposals = unfinished;
+        }
+        long snapshot = core.snapshotIndex();
+        if (snapshotIndex != snapshot) {
+            snapshotIndex = snapshot;
+        }
+    }
+
+    /** Returns why no leader is known, or null if there is one or the cause is unknown. */
+    public @Nullable String noLeaderCause() {
+        return noLeaderCause;
+    }
+
+    public void noLeaderCause(@Nullable String cause) {
+        if (!Objects.equals(noLeaderCause, cause)) {
+            noLeaderCause = cause;
+        }
+    }
+
+    public void applied(long index) {
+        appliedIndex = index;
+    }
+
+    public void roleChanged(Role role, long term, @Nullable ReplicaId leader) {
+        roleView = new RoleView(role, term, leader, roleView.fault());
+    }
+
+    public void configurationChanged(Configuration next) {
+        configuration = next;
+    }
+
+    public void warned(@Nullable Fault fault) {
+        lastFault = fault == null ? lastFault : fault;
+        roleView = new RoleView(roleView.role(), roleView.term(), roleView.leader(), fault);
+    }
+
+    public void halted(Fault fault, long term) {
+        lastFault = fault;
+        roleView = new RoleView(Role.HALTED, term, null, fault);
+    }
+}

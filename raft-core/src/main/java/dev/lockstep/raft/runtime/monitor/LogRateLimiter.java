@@ -1,0 +1,46 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the rate of log messages about groups. Thousands of groups can change leader or halt at
+ * once, and logging must not delay the loop that runs their elections. Thread-safe.
+ */
+public final class LogRateLimiter {
+    public static final int MAX_PER_SECOND = 100;
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogRateLimiter.class);
+    private static final long SECOND_NANOS = 1_000_000_000;
+
+    private final LongSupplier nanoTime;
+    private long begunNanos;
+    private int lines;
+
+    public LogRateLimiter(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns whether a message may be logged, and warns when the first is suppressed. */
+    boolean tryAcquire() {
+        int line = count();
+        if (line == MAX_PER_SECOND + 1) {
+            LOG.warn(
+                    "More than {} log messages about groups in one second; "
+                            + "suppressing the rest. RaftHost.status and RaftListener still "
+                            + "report every fault",
+                    MAX_PER_SECOND);
+        }
+        return line <= MAX_PER_SECOND;
+    }
+
+    private synchronized int count() {
+        long now = nanoTime.getAsLong();
+        if (lines == 0 || now - begunNanos >= SECOND_NANOS) {
+            begunNanos = now;
+            lines = 0;
+        }
+        return ++lines;
+    }
+}

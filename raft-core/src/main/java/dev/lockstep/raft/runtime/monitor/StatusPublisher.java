@@ -1,0 +1,128 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.spi.RaftListener;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Publishes a replica's state changes to the logger, the view and the listener. Confined to the
+ * core loop.
+ */
+public final class StatusPublisher {
+    private static final Logger LOG = LoggerFactory.getLogger(StatusPublisher.class);
+
+    private final GroupId group;
+    private final ReplicaId self;
+    private final GroupView view;
+    private final RaftListener listener;
+    private final GroupLogger log;
+
+    /** The term of the current announced leadership, or 0. */
+    private long leadingTerm;
+
+    public StatusPublisher(
+            GroupId group, ReplicaId self, GroupView view, RaftListener listener, GroupLogger log) {
+        this.group = group;
+        this.self = self;
+        this.view = view;
+        this.listener = listener;
+        this.log = log;
+    }
+
+    public void roleChanged(Role role, long term, @Nullable ReplicaId leader) {
+        view.roleChanged(role, term, leader);
+        if (leader == null) {
+            log.info(LOG, "{} on {}: {} in term {}, no known leader", group, self, role, term);
+        } else {
+            log.info(LOG, "{} on {}: {} in term {}, leader {}", group, self, role, term, leader);
+        }
+        listener.roleChanged(group, role, term, leader == null ? null : leader.node());
+    }
+
+    /**
+     * Announces gained or lost leadership. Called after each drain.
+     *
+     * @param term the current term if this replica is the leader and has applied an entry of that
+     *     term, otherwise 0
+     */
+    public void updateLeadership(long term) {
+        if (term != leadingTerm) {
+            long before = leadingTerm;
+            leadingTerm = term;
+            if (before != 0) {
+                listener.leadershipLost(group, before);
+            }
+            if (term != 0) {
+                listener.leadershipTaken(group, term);
+            }
+        }
+    }
+
+    public void configurationChanged(Configuration configuration) {
+        log.info(LOG, "{} on {}: {}", group, self, describe(configuration));
+        view.configurationChanged(configuration);
+        listener.configurationChanged(group, configuration);
+    }
+
+    private static String describe(Configuration configuration) {
+        Membership members = configuration.membership();
+        return (configuration.committed() ? "committed" : "uncommitted")
+                + " membership at index "
+                + configuration.index()
+                + ": voters "
+                + members.voters()
+                + unlessEmpty("outgoing voters", members.outgoing())
+                + unlessEmpty("learners", members.learners())
+                + unlessEmpty("joining", members.joining());
+    }
+
+    private static String unlessEmpty(String label, List<ReplicaId> replicas) {
+        return replicas.isEmpty() ? "" : ", " + label + " " + replicas;
+    }
+
+    public void warned(@Nullable Fault fault) {
+        if (fault != null) {
+            log.warn(LOG, "{} on {}: {}", group, self, fault);
+        }
+        view.warned(fault);
+        listener.warned(group, fault);
+    }
+
+    public void statesDiffer(long index, String evidence) {
+        log.error(LOG, "{}: replicas differ at index {}: {}", group, index, evidence);
+        listener.statesDiffer(group, index, evidence);
+    }
+
+    public void quiescenceChanged(boolean now) {
+        listener.sleeps(group, now);
+    }
+
+    public void runsOnWitness(boolean now) {
+        if (now != view.runsOnWitness()) {
+            if (now) {
+                log.warn(
+                        LOG,
+                        "{} depends on its witness to commit: too few full replicas are keeping up",
+                        group);
+            } else {
+                log.info(LOG, "{} on {} no longer depends on its witness to commit", group, self);
+            }
+            view.runsOnWitness(now);
+            listener.runsOnWitness(group, now);
+        }
+    }
+
+    public void halted(Fault fault, long term) {
+        view.halted(fault, term);
+        log.error(LOG, "{} on {} has stopped: {}", group, self, fault);
+        listener.halted(group, fault);
+    }
+}

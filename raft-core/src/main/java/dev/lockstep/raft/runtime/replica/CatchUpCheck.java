@@ -1,0 +1,66 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.request.ClientFuture;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines whether a replica has applied everything that was committed when it was opened. Its
+ * own commit index may lag the group's, so this takes one read barrier, started when a leader is
+ * first known.
+ */
+public final class CatchUpCheck {
+    private final GroupHandle group;
+    private boolean started;
+    private volatile boolean caughtUp;
+
+    CatchUpCheck(GroupHandle group) {
+        this.group = group;
+    }
+
+    /** Starts the check unless it has been started. Called on the group's core loop. */
+    void leaderKnown() {
+        if (!started) {
+            started = true;
+            check();
+        }
+    }
+
+    public boolean hasCaughtUp() {
+        return caughtUp;
+    }
+
+    /** Records that a barrier was passed, before its future completes, and returns its index. */
+    long reached(long index, Payload unusedAnswer) {
+        caughtUp = true;
+        return index;
+    }
+
+    private void check() {
+        if (caughtUp
+                || group.lifecycle().rejection() != null
+                || group.view().roleView().role() == Role.HALTED) {
+            return;
+        }
+        // The barrier bypasses the application's executor, and does not count as pending work that
+        // would delay close().
+        ClientFuture<Long> ready =
+                new ClientFuture<>(
+                        new PendingCall<>(new Callbacks(Runnable::run, null), null), this::reached);
+        CompletableFuture<Long> unused =
+                ready.future().whenComplete((index, failure) -> retryAfter(failure));
+        group.barrier(ready, new PendingBytes(new LongAdder(), () -> 1));
+    }
+
+    private void retryAfter(@Nullable Throwable failure) {
+        if (failure != null && group.lifecycle().rejection() == null) {
+            group.coreLoop().after(group.options().heartbeatInterval().toNanos(), this::check);
+        }
+    }
+}

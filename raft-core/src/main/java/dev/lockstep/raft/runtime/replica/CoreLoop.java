@@ -1,0 +1,398 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.Transport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An event loop that owns the cores of many groups. Client calls, completed syncs and applied
+ * batches arrive through its mailbox. If it runs on the transport's own loop, messages arrive
+ * without a thread handoff.
+ *
+ * <p>Each batch of work is sorted by group, and each group gets one turn. The batch ends with one
+ * signal to the log writer and one network flush.
+ */
+public final class CoreLoop implements CoreScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(CoreLoop.class);
+
+    /** The most mailbox tasks that run before effects are drained. */
+    private static final int BATCH = 1024;
+
+    private final Clock clock;
+    private final Transport transport;
+    private final RaftMetrics metrics;
+    private final boolean isMeasured;
+    private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Whether a mailbox run is scheduled. Initially true, because there is no loop before start.
+     */
+    private final AtomicBoolean scheduled = new AtomicBoolean(true);
+
+    /**
+     * Written by the thread that set {@link #scheduled}, and read before the loop clears that flag.
+     */
+    private long scheduledNanos;
+
+    /** When the current batch started. Valid while {@link #isStepping}. */
+    private long batchNanos;
+
+    private boolean isStepping;
+
+    private final Replicas replicas = new Replicas(this);
+    private final List<GroupTurn> due = new ArrayList<>();
+    private final TimerBarrier timerBarrier = new TimerBarrier(this);
+    private volatile EventLoop loop = NotStarted.LOOP;
+    private volatile @Nullable EventLoop transportLoop;
+    private volatile String name = "";
+    private @Nullable GroupCommitWriter writer;
+    private final HostFailureDetector failureDetector;
+    private final InboundLimiter inbound = new InboundLimiter();
+    private volatile long probedNanos;
+    private final EntryCacheLimiter memory;
+    private final LogRateLimiter infoLimit;
+    private final LogRateLimiter warningLimit;
+
+    /** Whether a message was sent outside a group's turn and needs a flush. */
+    private boolean unflushed;
+
+    /** Whether a transport exception has been logged. */
+    private boolean transportThrew;
+
+    /**
+     * Creates a loop that is not started yet.
+     *
+     * @param memory the host's entry cache budget
+     * @param failureDetector supplies the failure detector that all core loops share
+     */
+    public CoreLoop(
+            Clock clock,
+            Transport transport,
+            RaftMetrics metrics,
+            EntryCacheLimiter.Budget memory,
+            Function<CoreLoop, HostFailureDetector> failureDetector) {
+        this.memory = new EntryCacheLimiter(memory, this::post);
+        this.clock = clock;
+        this.infoLimit = new LogRateLimiter(clock::nanoTime);
+        this.warningLimit = new LogRateLimiter(clock::nanoTime);
+        this.transport = transport;
+        this.metrics = metrics;
+        this.isMeasured = metrics != RaftMetrics.NONE;
+        this.failureDetector = failureDetector.apply(this);
+    }
+
+    /**
+     * Starts the loop. Called once, after the transport has started; messages received until then
+     * wait in the mailbox.
+     */
+    public void start(String name, EventLoop loop, @Nullable GroupCommitWriter writer) {
+        this.name = name;
+        this.writer = writer;
+        this.transportLoop = transport.loop();
+        this.loop = loop;
+        scheduledNanos = isMeasured ? clock.nanoTime() : 0;
+        loop.execute(this::runMailbox);
+    }
+
+    public String name() {
+        return name;
+    }
+
+    public EventLoop loop() {
+        return loop;
+    }
+
+    @Override
+    public EventLoop.Cancellation at(long deadlineNanos, Runnable task) {
+        return loop.at(
+                deadlineNanos,
+                failureDetector.host() == this
+                        ? () -> post(task)
+                        : () -> timerBarrier.enqueue(task));
+    }
+
+    @Override
+    public void after(long nanos, Runnable task) {
+        EventLoop.Cancellation unused = at(clock.nanoTime() + nanos, task);
+    }
+
+    @Override
+    public boolean inLoop() {
+        return loop.inLoop();
+    }
+
+    @Override
+    public boolean inTransportLoop() {
+        EventLoop lent = transportLoop;
+        return lent != null && lent.inLoop();
+    }
+
+    @Override
+    public Clock clock() {
+        return clock;
+    }
+
+    public RaftMetrics metrics() {
+        return metrics;
+    }
+
+    /**
+     * Queues a replica's message.
+     *
+     * @return false if the message was definitely not sent
+     */
+    boolean send(NodeId to, Envelope envelope) {
+        try {
+            return transport.send(to, envelope);
+        } catch (Throwable e) {
+            if (!transportThrew) {
+                transportThrew = true;
+                Throwables.log(
+                        LOG,
+                        "Transport {} threw an exception. The message is treated as "
+                                + "lost, and further exceptions are not logged",
+                        transport.getClass().getName(),
+                        e);
+            }
+            return true; // it may have been sent, so a retry could run a command twice
+        }
+    }
+
+    long maxMessageBytes() {
+        return transport.maxMessageBytes();
+    }
+
+    public HostFailureDetector failureDetector() {
+        return failureDetector;
+    }
+
+    /** Creates a logger for one of this loop's groups. */
+    public GroupLogger log(GroupId group, GroupView view) {
+        return new GroupLogger(failureDetector.node(), group, view, infoLimit, warningLimit);
+    }
+
+    EntryCacheLimiter memory() {
+        return memory;
+    }
+
+    TimerBarrier timerBarrier() {
+        return timerBarrier;
+    }
+
+    public Replicas replicas() {
+        return replicas;
+    }
+
+    /** Queues a host-level message, to be flushed with the current batch. */
+    public void send(NodeId to, ReplicaId from, long group, Message message) {
+        boolean unused = send(to, new Envelope(group, from, message));
+        unflushed = true;
+    }
+
+    /** Requests a flush after this batch, for a message sent outside a group's turn. */
+    void flushSoon() {
+        unflushed = true;
+    }
+
+    // ---- mailbox ----
+
+    /**
+     * Returns false if an earlier probe has been pending for the given time. Posts a probe if none
+     * is pending. Thread-safe.
+     */
+    public boolean respondsWithin(long nanos) {
+        long since = probedNanos;
+        if (since != 0) {
+            return clock.nanoTime() - since < nanos;
+        }
+        probedNanos = clock.nanoTime() | 1; // 0 means that no probe is pending
+        post(() -> probedNanos = 0);
+        return true;
+    }
+
+    /** Returns the number of queued tasks, in linear time. Thread-safe. */
+    public int mailboxDepth() {
+        return mailbox.size();
+    }
+
+    @Override
+    public void post(Runnable task) {
+        mailbox.add(task);
+        runSoon();
+    }
+
+    /** Queues a task without waking the loop. Thread-safe. */
+    void postQuietly(Runnable task) {
+        mailbox.add(task);
+    }
+
+    private void runSoon() {
+        if (scheduled.compareAndSet(false, true)) {
+            scheduledNanos = isMeasured ? clock.nanoTime() : 0;
+            loop.execute(this::runMailbox);
+        }
+    }
+
+    /** Schedules a group's turn at the end of this batch. */
+    void due(GroupTurn turn) {
+        due.add(turn);
+    }
+
+    void write(GroupCommitWriter.Job job) {
+        if (writer != null) {
+            writer.add(job);
+        }
+    }
+
+    private void runMailbox() {
+        long waitsSince = scheduledNanos;
+        scheduled.set(false);
+        if (isMeasured) {
+            // A message from the transport may already have started the batch.
+            metrics.mailboxWaited(clock.nanoTime() - waitsSince);
+            beginBatch();
+        }
+        long begunNanos = batchNanos;
+        for (int i = 0; i < BATCH; i++) {
+            Runnable task = mailbox.poll();
+            if (task == null) {
+                break;
+            }
+            runGuarded(task);
+        }
+        runTurns();
+        if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
+            scheduledNanos = begunNanos; // the remaining tasks have waited at least since then
+            loop.execute(this::runMailbox);
+        }
+    }
+
+    private void beginBatch() {
+        if (isMeasured && !isStepping) {
+            isStepping = true;
+            batchNanos = clock.nanoTime();
+        }
+    }
+
+    private void endBatch(int touched) {
+        if (isStepping) {
+            isStepping = false;
+            if (touched > 0) {
+                metrics.batchStepped(clock.nanoTime() - batchNanos, touched);
+            }
+        }
+    }
+
+    public void runGuarded(Runnable task) {
+        try {
+            task.run();
+        } catch (Throwable e) {
+            Throwables.log(LOG, "A task on core loop {} failed; this is a bug", name, e);
+        }
+    }
+
+    /** Runs the scheduled turns, and then flushes their writes and messages. */
+    private void runTurns() {
+        if (due.isEmpty() && !unflushed) {
+            endBatch(0);
+            return;
+        }
+        unflushed = false;
+        for (int i = 0; i < due.size(); i++) {
+            due.get(i).runTurn();
+        }
+        int taken = due.size();
+        due.clear();
+        if (writer != null) {
+            writer.flush();
+        }
+        transport.flush();
+        endBatch(taken);
+    }
+
+    // ---- called by the transport ----
+
+    public void received(Envelope envelope) {
+        if (loop.inLoop()) {
+            beginBatch();
+            deliver(envelope);
+            return;
+        }
+        long bytes = InboundLimiter.bytesOf(envelope.message());
+        if (inbound.tryAcquire(envelope.message(), bytes)) {
+            post(
+                    () -> {
+                        inbound.release(bytes);
+                        deliver(envelope);
+                    });
+        } else {
+            LOG.debug(
+                    "Loop {} is overloaded; dropped {} from {} for group key {}",
+                    name,
+                    envelope.message().getClass().getSimpleName(),
+                    envelope.from(),
+                    envelope.group());
+        }
+    }
+
+    private void deliver(Envelope envelope) {
+        if (failureDetector.received(envelope.from().node(), envelope.message())) {
+            return;
+        }
+        Replica replica = replicas.get(envelope.group());
+        if (replica != null) { // null if the group is not open here
+            replica.messages.arrived(envelope.from(), envelope.message());
+        }
+    }
+
+    /** Signals that the transport has no more messages for now. */
+    public void endOfBatch() {
+        if (loop.inLoop() && (!due.isEmpty() || unflushed)) {
+            runSoon(); // deferred, so that other connections can add to the batch
+        }
+    }
+
+    /** A placeholder until {@link #start} is called. */
+    private enum NotStarted implements EventLoop {
+        LOOP;
+
+        @Override
+        public void execute(Runnable task) {
+            throw new IllegalStateException("the host has not been started");
+        }
+
+        @Override
+        public Cancellation at(long deadlineNanos, Runnable task) {
+            throw new IllegalStateException("the host has not been started");
+        }
+
+        @Override
+        public boolean inLoop() {
+            return false;
+        }
+
+        @Override
+        public void close() {}
+    }
+}

@@ -1,0 +1,395 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.applied.SessionCommandFormat;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.runtime.apply.ApplyQueue;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.ProposalMeter;
+import dev.lockstep.raft.runtime.request.ClientFuture;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.DrainRate;
+import dev.lockstep.raft.runtime.request.FutureCompletion;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.SessionCompletion;
+import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clients' entry point to a replica. Validates requests, applies backpressure and posts them to
+ * the core loop. Requests made while the replica is opening wait for it. Thread-safe unless noted.
+ */
+public final class GroupHandle implements PendingCall.Group {
+    private final GroupId group;
+    private final CoreLoop host;
+    private final GroupTurn turn;
+    private final RaftOptions options;
+    private final ApplyQueue applyQueue;
+    private final Callbacks callbacks;
+    private final GroupView view = new GroupView();
+    private final GroupLogger log;
+    private final PendingBytes pendingBytes;
+    private final AdmissionControl admission;
+    private final AtomicLong lastId;
+    private final GroupLifecycle lifecycle;
+
+    private final CatchUpCheck catchUp = new CatchUpCheck(this);
+    private final OperatorHandle operator = new OperatorHandle(this);
+
+    public GroupHandle(
+            GroupId group,
+            CoreLoop host,
+            RaftOptions options,
+            ApplyQueue applyQueue,
+            Callbacks callbacks,
+            PendingBytes pendingBytes,
+            long firstId,
+            Consumer<GroupHandle> whenClosed) {
+        this.group = group;
+        this.host = host;
+        this.log = host.log(group, view);
+        this.turn = new GroupTurn(host, log);
+        this.options = options;
+        this.applyQueue = applyQueue;
+        this.callbacks = callbacks;
+        this.pendingBytes = pendingBytes;
+        this.admission =
+                new AdmissionControl(
+                        group,
+                        host,
+                        options,
+                        view,
+                        pendingBytes,
+                        new DrainRate(
+                                options.heartbeatInterval(),
+                                options.heartbeatInterval(),
+                                options.proposalTimeout()));
+        this.lastId = new AtomicLong(firstId);
+        this.lifecycle =
+                new GroupLifecycle(
+                        group,
+                        host,
+                        turn,
+                        view,
+                        pendingBytes,
+                        options,
+                        () -> whenClosed.accept(this));
+    }
+
+    @Override
+    public GroupId group() {
+        return group;
+    }
+
+    @Override
+    public GroupView view() {
+        return view;
+    }
+
+    /** Returns the entry point for administrative requests. */
+    public OperatorHandle operator() {
+        return operator;
+    }
+
+    @Override
+    public GroupLogger log() {
+        return log;
+    }
+
+    public GroupLifecycle lifecycle() {
+        return lifecycle;
+    }
+
+    /** Returns the loop that owns this group's core. */
+    @Override
+    public CoreLoop coreLoop() {
+        return host;
+    }
+
+    public ApplyQueue applyQueue() {
+        return applyQueue;
+    }
+
+    @Override
+    public boolean inApplyQueue() {
+        return applyQueue.isRunningOnCurrentThread();
+    }
+
+    @Override
+    public Callbacks callbacks() {
+        return callbacks;
+    }
+
+    public GroupTurn turn() {
+        return turn;
+    }
+
+    PendingBytes pendingBytes() {
+        return pendingBytes;
+    }
+
+    AdmissionControl admission() {
+        return admission;
+    }
+
+    /** Returns the size of this group's pending local proposals and reads. */
+    public long unfinishedBytes() {
+        return pendingBytes.get();
+    }
+
+    /** Returns a new request ID. IDs start at a random value to avoid reuse after a restart. */
+    long nextId() {
+        return lastId.incrementAndGet();
+    }
+
+    public CompletableFuture<Payload> propose(Payload command) {
+        return propose(command, (index, answer) -> answer);
+    }
+
+    public CompletableFuture<Stamped> proposeStamped(Payload command) {
+        return propose(command, Stamped::new);
+    }
+
+    private <T> CompletableFuture<T> propose(Payload command, ClientFuture.Mapper<T> mapper) {
+        NotDone refusal = tooLarge(command);
+        if (refusal == null) {
+            refusal = refusalOfProposal(command);
+        }
+        if (refusal != null) {
+            host.metrics().proposalRefused(group, refusal.reason());
+            return CompletableFuture.failedFuture(refusal);
+        }
+        ClientFuture<T> future = proposalFuture(mapper);
+        start(new Proposal(nextId(), command, completionOf(future), deadlineNanos()));
+        return future.future();
+    }
+
+    private void start(Proposal proposal) {
+        lifecycle.submit(
+                true,
+                open -> {
+                    admission.taken(proposal.weightBytes());
+                    open.requests.propose(proposal);
+                },
+                cause -> {
+                    admission.withdrawn(proposal.weightBytes());
+                    proposal.completion.notDone(cause);
+                });
+    }
+
+    /**
+     * Opens a client session, retrying until the proposal deadline.
+     *
+     * @param mapper converts the session into the value that the client receives
+     */
+    public <S> CompletableFuture<S> openSession(Function<SessionHandle, S> mapper) {
+        return SessionHandle.open(this, mapper);
+    }
+
+    /** Proposes a session command, retrying until its outcome is known or its deadline passes. */
+    public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
+        ClientFuture<Payload> future = proposalFuture((index, answer) -> answer);
+        proposeOnce(command, completionOf(future));
+        return future.future();
+    }
+
+    void proposeOnce(SessionCommand command, Completion completion) {
+        NotDone tooLarge = tooLarge(command.command());
+        if (tooLarge != null) {
+            completion.notDone(tooLarge);
+        } else {
+            proposeInSession(
+                    EntryKind.SESSION_COMMAND, SessionCommandFormat.encode(command), completion);
+        }
+    }
+
+    /** Proposes an entry that takes effect only once, however often it is appended. */
+    void proposeInSession(EntryKind kind, Payload payload, Completion completion) {
+        NotDone refusal = refusalOfProposal(payload);
+        if (refusal != null) {
+            completion.notDone(refusal);
+            return;
+        }
+        start(
+                new Proposal(
+                        nextId(),
+                        kind,
+                        payload,
+                        new SessionCompletion(completion, group),
+                        deadlineNanos()));
+    }
+
+    /** Proposes a session expiry, bypassing admission limits. Called on the leader's core loop. */
+    void proposeExpiry(Replica leader, Payload expire) {
+        if (!lifecycle.isCurrent(leader)) {
+            return; // the replica was closed meanwhile
+        }
+        Completion nobodyWaits =
+                new FutureCompletion(proposalFuture((index, answer) -> answer), null);
+        Proposal proposal =
+                new Proposal(nextId(), EntryKind.SESSION, expire, nobodyWaits, deadlineNanos());
+        admission.accept(proposal.weightBytes());
+        leader.requests.propose(proposal);
+    }
+
+    <T> ClientFuture<T> proposalFuture(ClientFuture.Mapper<T> mapper) {
+        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE);
+        call.needsQuorum();
+        return new ClientFuture<>(call, mapper);
+    }
+
+    private <T> ClientFuture<T> readFuture(ReadLevel level, ClientFuture.Mapper<T> mapper) {
+        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY);
+        if (level.equals(ReadLevel.LINEARIZABLE)) {
+            call.needsQuorum();
+        }
+        return new ClientFuture<>(call, mapper);
+    }
+
+    Completion completionOf(ClientFuture<?> future) {
+        return new FutureCompletion(future, meter());
+    }
+
+    private @Nullable ProposalMeter meter() {
+        RaftMetrics metrics = host.metrics();
+        return metrics == RaftMetrics.NONE
+                ? null
+                : new ProposalMeter(group, host.clock(), metrics, host.clock().nanoTime());
+    }
+
+    public RaftOptions options() {
+        return options;
+    }
+
+    public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
+        return read(query, level, (index, answer) -> answer);
+    }
+
+    public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
+        return read(query, level, Stamped::new);
+    }
+
+    private <T> CompletableFuture<T> read(
+            Payload query, ReadLevel level, ClientFuture.Mapper<T> mapper) {
+        NotDone refusal = tooLarge(query);
+        if (refusal == null) {
+            refusal = lifecycle.rejection();
+        }
+        if (refusal == null) {
+            refusal = admission.admitRead(weightOf(query));
+        }
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        ClientFuture<T> answer = readFuture(level, mapper);
+        long now = host.clock().nanoTime();
+        PendingRead read =
+                new PendingRead(
+                        query,
+                        now,
+                        now + options.proposalTimeout().toNanos(),
+                        answer,
+                        pendingBytes);
+        lifecycle.submit(true, open -> open.requests.read(read, level), read::fail);
+        return answer.future();
+    }
+
+    /**
+     * Returns a future that completes with the applied index once this replica has applied
+     * everything that is committed now. It has no deadline.
+     */
+    public CompletableFuture<Long> awaitReady() {
+        NotDone rejection = lifecycle.rejection();
+        if (rejection != null) {
+            return CompletableFuture.failedFuture(rejection);
+        }
+        if (pendingBytes.get() > options.maxPendingBytes()) {
+            return CompletableFuture.failedFuture(admission.refusal());
+        }
+        ClientFuture<Long> ready = readFuture(ReadLevel.LINEARIZABLE, catchUp::reached);
+        barrier(ready, pendingBytes);
+        admission.accept(Entry.OVERHEAD_BYTES);
+        return ready.future();
+    }
+
+    /** Starts a linearizable read that has no query and no deadline. */
+    void barrier(ClientFuture<Long> ready, PendingBytes counted) {
+        PendingRead barrier =
+                new PendingRead(null, host.clock().nanoTime(), Long.MAX_VALUE, ready, counted);
+        lifecycle.submit(
+                false, open -> open.requests.read(barrier, ReadLevel.LINEARIZABLE), barrier::fail);
+    }
+
+    public CatchUpCheck catchUp() {
+        return catchUp;
+    }
+
+    /** Rejects new requests, and stops the replica once the accepted ones have completed. */
+    public void close() {
+        CompletableFuture<Void> unusedStopped = lifecycle.close();
+    }
+
+    /**
+     * Returns a future that completes once the replica has stopped and its state machine is idle.
+     */
+    public CompletableFuture<Void> stopped() {
+        PendingCall<Void> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY_COMPLETION);
+        CompletableFuture<Void> result = call.future();
+        CompletableFuture<Void> unusedEnd =
+                lifecycle
+                        .idle()
+                        .whenComplete((done, cause) -> call.deliver(() -> end(result, cause)));
+        return result;
+    }
+
+    private static void end(CompletableFuture<Void> result, @Nullable Throwable cause) {
+        if (cause == null) {
+            result.complete(null);
+        } else {
+            result.completeExceptionally(cause);
+        }
+    }
+
+    /** Returns the deadline for a request made now. */
+    long deadlineNanos() {
+        return host.clock().nanoTime() + options.proposalTimeout().toNanos();
+    }
+
+    private @Nullable NotDone tooLarge(Payload payload) {
+        if (payload.size() <= options.maxPayloadBytes()) {
+            return null;
+        }
+        return new NotDone(
+                NotDone.Reason.TOO_LARGE,
+                "the payload of "
+                        + payload.size()
+                        + " bytes exceeds the limit of "
+                        + options.maxPayloadBytes()
+                        + " bytes (maxPayloadBytes); nothing was done");
+    }
+
+    private @Nullable NotDone refusalOfProposal(Payload payload) {
+        NotDone rejection = lifecycle.rejection();
+        return rejection == null ? admission.admitProposal(weightOf(payload)) : rejection;
+    }
+
+    private static long weightOf(Payload payload) {
+        return (long) Entry.OVERHEAD_BYTES + payload.size();
+    }
+}

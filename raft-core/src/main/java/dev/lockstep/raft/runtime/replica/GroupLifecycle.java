@@ -1,0 +1,278 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import java.util.LinkedHashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a replica from opening to closing. Requests are queued until the replica is open, and
+ * rejected once it has closed or failed to open.
+ */
+public final class GroupLifecycle {
+    /** The interval at which a closing replica checks for pending requests. */
+    private static final long DRAIN_POLL_NANOS = 2_000_000;
+
+    private final GroupId group;
+    private final CoreLoop host;
+    private final GroupTurn turn;
+    private final GroupView view;
+    private final PendingBytes pendingBytes;
+    private final long timeoutNanos;
+    private final long transferTimeoutNanos;
+    private final Runnable whenClosed;
+
+    /** Requests waiting for the replica to open; null afterwards. Confined to the core loop. */
+    private @Nullable Set<Request> queued = new LinkedHashSet<>();
+
+    private @Nullable Replica replica;
+
+    /** A request, and the handler that fails it if there is no replica. */
+    private record Request(Consumer<Replica> action, Consumer<NotDone> otherwise) {}
+
+    private volatile @Nullable NotDone rejection;
+
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private final CompletableFuture<Void> idle = new CompletableFuture<>();
+    private volatile boolean isStopped;
+
+    /**
+     * Creates the lifecycle. {@code whenClosed} runs on the core loop once the group may be
+     * reopened.
+     */
+    GroupLifecycle(
+            GroupId group,
+            CoreLoop host,
+            GroupTurn turn,
+            GroupView view,
+            PendingBytes pendingBytes,
+            RaftOptions options,
+            Runnable whenClosed) {
+        this.group = group;
+        this.host = host;
+        this.turn = turn;
+        this.view = view;
+        this.pendingBytes = pendingBytes;
+        this.timeoutNanos = options.proposalTimeout().toNanos();
+        this.transferTimeoutNanos = options.electionTimeout().multipliedBy(2).toNanos();
+        this.whenClosed = whenClosed;
+    }
+
+    /** Returns the error for new requests, or null while they are accepted. */
+    public @Nullable NotDone rejection() {
+        return rejection;
+    }
+
+    public boolean isClosing() {
+        return closing.get();
+    }
+
+    /** Returns a future that completes on the core loop when the replica has stopped. */
+    public CompletableFuture<Void> stopped() {
+        return stopped;
+    }
+
+    /**
+     * Returns a future that completes, on any loop, when apply and snapshot work has also finished.
+     */
+    public CompletableFuture<Void> idle() {
+        return idle;
+    }
+
+    /** Returns whether the replica has stopped, or must no longer be started. */
+    public boolean isStopped() {
+        return isStopped;
+    }
+
+    /**
+     * Runs a request in the group's next turn. Thread-safe.
+     *
+     * @param hasDeadline whether the proposal timeout limits the wait for the replica to open
+     * @param otherwise receives the error if there is no replica
+     */
+    void submit(boolean hasDeadline, Consumer<Replica> action, Consumer<NotDone> otherwise) {
+        turn.post(
+                () -> {
+                    if (replica != null) {
+                        action.accept(replica);
+                    } else if (queued != null && rejection == null) {
+                        queueUntilOpen(new Request(action, otherwise), hasDeadline, queued);
+                    } else {
+                        NotDone cause = rejection;
+                        otherwise.accept(cause == null ? closedHere() : cause);
+                    }
+                });
+    }
+
+    /**
+     * Rejects new requests, and stops the replica once accepted ones, including forwarded ones,
+     * have completed. A leader first spends up to two election timeouts transferring leadership, so
+     * that the group need not wait for an election. Thread-safe.
+     *
+     * @return {@link #stopped()}
+     */
+    public CompletableFuture<Void> close() {
+        if (closing.compareAndSet(false, true)) {
+            if (rejection == null) {
+                rejection = closedHere();
+            }
+            turn.post(
+                    () -> {
+                        if (replica != null && replica.leads()) {
+                            transferLeadership(host.clock().nanoTime() + transferTimeoutNanos);
+                        } else {
+                            drain();
+                        }
+                    });
+        }
+        return stopped;
+    }
+
+    /**
+     * Stops without draining. Runs as a separate task, so that it cannot interrupt running effects.
+     */
+    public void stop() {
+        turn.post(
+                () -> {
+                    if (stopped.isDone()) {
+                        return;
+                    }
+                    try {
+                        if (replica != null) {
+                            replica.close();
+                        }
+                        failQueued(closedHere());
+                    } finally { // otherwise the group could not be reopened
+                        replica = null;
+                        turn.attach(null);
+                        // Set first: tasks added to the apply queue from now on must see it.
+                        isStopped = true;
+                        whenClosed.run();
+                        stopped.complete(null);
+                    }
+                });
+    }
+
+    private NotDone closedHere() {
+        return new NotDone(
+                NotDone.Reason.CLOSED,
+                "group " + group + " is closed on this host; nothing was done");
+    }
+
+    // ---- on the core loop ----
+
+    /** Returns whether the given replica is the open one. */
+    boolean isCurrent(Replica other) {
+        return replica == other;
+    }
+
+    public void opened(Replica open) {
+        replica = open;
+        turn.attach(open);
+        host.replicas().add(open);
+        Set<Request> pending = Objects.requireNonNull(queued);
+        queued = null;
+        pending.forEach(waiting -> waiting.action().accept(open));
+        turn.schedule();
+    }
+
+    public void failedToOpen(Fault fault) {
+        view.halted(fault, 0);
+        NotDone cause =
+                new NotDone(
+                        NotDone.Reason.HALTED, "group " + group + " could not be opened: " + fault);
+        if (rejection == null) {
+            rejection = cause;
+        }
+        failQueued(cause);
+    }
+
+    /** Queues a request until the replica opens or the deadline passes. */
+    private void queueUntilOpen(Request pending, boolean hasDeadline, Set<Request> waiting) {
+        waiting.add(pending);
+        if (hasDeadline) {
+            host.after(
+                    timeoutNanos,
+                    () -> {
+                        if (queued != null && queued.remove(pending)) {
+                            pending.otherwise().accept(notOpenYet());
+                        }
+                    });
+        }
+    }
+
+    private NotDone notOpenYet() {
+        return new NotDone(
+                NotDone.Reason.NO_LEADER,
+                "group "
+                        + group
+                        + " was still being opened on this host at the deadline; nothing was done");
+    }
+
+    /** Fails the requests that are waiting for the replica to open. */
+    private void failQueued(NotDone cause) {
+        Set<Request> pending = queued;
+        queued = null;
+        if (pending != null) {
+            pending.forEach(waiting -> waiting.otherwise().accept(cause));
+        }
+    }
+
+    /** Transfers leadership, after waiting for any transfer that is already in progress. */
+    private void transferLeadership(long untilNanos) {
+        if (replica == null || host.clock().nanoTime() - untilNanos >= 0) {
+            drain();
+        } else if (replica.awaitsSuccessor()) {
+            host.after(DRAIN_POLL_NANOS, () -> transferLeadership(untilNanos));
+        } else if (replica.leads()) {
+            Waiter<NodeId> handedOver = new Waiter<>(Runnable::run);
+            CompletableFuture<Void> unusedEnd =
+                    handedOver
+                            .future()
+                            .handle((next, cause) -> null)
+                            .thenRun(() -> afterTransfer(untilNanos));
+            replica.requests.transfer(null, untilNanos, handedOver);
+        } else {
+            drain();
+        }
+    }
+
+    /** Continues closing after a transfer, which may have found no successor or lost to another. */
+    private void afterTransfer(long untilNanos) {
+        if (replica != null && replica.awaitsSuccessor()) {
+            transferLeadership(untilNanos);
+        } else {
+            drain();
+        }
+    }
+
+    private void drain() {
+        drain(host.clock().nanoTime() + timeoutNanos);
+    }
+
+    /** Waits for accepted requests while they can still complete, and then stops. */
+    private void drain(long untilNanos) {
+        boolean waits =
+                replica != null
+                        && (pendingBytes.get() > 0 || replica.hasPendingResults())
+                        && replica.canMakeProgress()
+                        && host.clock().nanoTime() - untilNanos < 0;
+        if (waits) {
+            host.after(DRAIN_POLL_NANOS, () -> drain(untilNanos));
+        } else {
+            stop();
+        }
+    }
+}

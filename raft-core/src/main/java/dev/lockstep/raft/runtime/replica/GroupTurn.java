@@ -1,0 +1,150 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.spi.EventLoop;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Collects one group's tasks for a batch of the core loop. In the group's turn, all of them run and
+ * the effects are drained. This avoids the CPU cache misses of switching among thousands of groups
+ * for every task.
+ */
+public final class GroupTurn {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupTurn.class);
+
+    private final CoreLoop host;
+    private final GroupLogger log;
+    private @Nullable Task first;
+    private @Nullable Task last;
+
+    /** Whether a turn is scheduled. */
+    private boolean due;
+
+    private @Nullable Replica replica;
+
+    /** A queue node. Running it on the core loop enqueues it for the group's turn. */
+    abstract static class Task implements Runnable {
+        private final GroupTurn turn;
+        private @Nullable Task next;
+
+        Task(GroupTurn turn) {
+            this.turn = turn;
+        }
+
+        abstract void perform();
+
+        @Override
+        public final void run() {
+            turn.add(this, true);
+        }
+    }
+
+    GroupTurn(CoreLoop host, GroupLogger log) {
+        this.host = host;
+        this.log = log;
+    }
+
+    /** Runs the task in the group's next turn, after tasks posted earlier. Thread-safe. */
+    public void post(Runnable task) {
+        host.post(wrap(task));
+    }
+
+    /**
+     * Posts a task, optionally without scheduling a turn.
+     *
+     * @param awaited false if the task can wait for the next turn, which comes at the latest with
+     *     the next heartbeat or when the group wakes
+     */
+    void post(Runnable task, boolean awaited) {
+        if (awaited) {
+            post(task);
+        } else {
+            Task queued = wrap(task);
+            host.postQuietly(() -> add(queued, false));
+        }
+    }
+
+    /** Runs the task in the group's first turn after the deadline. */
+    EventLoop.Cancellation at(long deadlineNanos, Runnable task) {
+        return host.at(deadlineNanos, wrap(task));
+    }
+
+    /** Adds a task and schedules a turn. Called on the core loop. */
+    void add(Runnable task) {
+        add(wrap(task), true);
+    }
+
+    private Task wrap(Runnable task) {
+        return new Task(this) {
+            @Override
+            void perform() {
+                task.run();
+            }
+        };
+    }
+
+    /**
+     * Appends a task.
+     *
+     * @param awaited whether to schedule a turn for it
+     */
+    void add(Task queued, boolean awaited) {
+        if (last == null) {
+            first = queued;
+        } else {
+            last.next = queued;
+        }
+        last = queued;
+        if (awaited) {
+            schedule();
+        }
+    }
+
+    /** Returns whether a turn is scheduled. */
+    boolean isDue() {
+        return due;
+    }
+
+    // ---- on the core loop ----
+
+    /** Sets the replica to drain at the end of each turn, or null for none. */
+    void attach(@Nullable Replica open) {
+        replica = open;
+    }
+
+    /** Schedules a turn, because there may be new effects or a new deadline. */
+    void schedule() {
+        if (!due) {
+            due = true;
+            host.due(this);
+        }
+    }
+
+    /** Runs the turn. The core loop calls this once each time that it is scheduled. */
+    void runTurn() {
+        for (Task queued = first; queued != null; queued = first) {
+            first = queued.next;
+            last = first == null ? null : last;
+            try {
+                queued.perform();
+            } catch (Throwable e) {
+                log.bug(LOG, "A task of group {} failed; this is a bug", e);
+            }
+        }
+        Replica open = replica;
+        if (open != null) {
+            try {
+                open.drain();
+            } catch (Throwable e) { // the other groups must still be drained
+                log.bug(LOG, "Running the effects of group {} failed; this is a bug", e);
+            }
+            host.memory().used(open.entryMemory());
+        }
+        due = false;
+        if (first != null) {
+            schedule();
+        }
+    }
+}

@@ -1,0 +1,383 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.message.HostAnswer;
+import dev.lockstep.raft.message.HostQuestion;
+import dev.lockstep.raft.message.LeaderClaim;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.RaftListener;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Monitors the hosts that lead this host's quiescent replicas. One probe per host and interval
+ * replaces the heartbeats of all their groups. A host is suspected after about three election
+ * timeouts of silence, or when it has restarted. Its followers are then woken gradually, so that
+ * they do not all campaign at once.
+ *
+ * <p>A replica on a live host can lose leadership without its followers learning of it. Each probe
+ * therefore names a rotating subset of the quiescent groups, and the response lists those that the
+ * host no longer leads. Every group is checked within about a hundred probes.
+ *
+ * <p>No probes or timers run while no replica is quiescent. Confined to the first core loop unless
+ * noted.
+ */
+public final class HostFailureDetector {
+    private static final Logger LOG = LoggerFactory.getLogger(HostFailureDetector.class);
+
+    /** The group key of host-level messages. */
+    private static final long NO_GROUP = 0;
+
+    private static final int PROBES_PER_TIMEOUT = 4;
+
+    /**
+     * Probes of a silent host before it is suspected. Three election timeouts is deliberately long:
+     * a crash also breaks connections, and waking thousands of groups adds load to a host that is
+     * only busy.
+     */
+    private static final int MAX_SILENT_PROBES = 3 * PROBES_PER_TIMEOUT;
+
+    /** Unanswered probes before a host is suspected even though it sends other messages. */
+    private static final int MAX_UNANSWERED_PROBES = 4 * MAX_SILENT_PROBES;
+
+    /** Unanswered probes before a host whose connection broke is suspected. */
+    private static final int MAX_PROBES_AFTER_DISCONNECT = 2;
+
+    /** A probe names this many groups, plus one in {@link #ROUNDS} of the total. */
+    private static final int BASE_CLAIMS = 32;
+
+    private static final int ROUNDS = 100;
+
+    private static final int WOKEN = -1;
+
+    /** The number of steps over which the followers of a suspected host are woken. */
+    private static final int WAKING_STEPS = 50;
+
+    private final CoreLoop host;
+    private final Groups groups;
+    private final RaftListener listener;
+    private final HostIdentity identity;
+    private final ReplicaId self;
+    private final SplittableRandom random;
+    private final long timeoutNanos;
+    private final Map<NodeId, Watched> watched = new ConcurrentSkipListMap<>();
+
+    /** Access to this host's groups on all core loops. */
+    public interface Groups {
+        /** Returns whether the local replica leads the group in the given term. */
+        boolean leads(long group, long term);
+
+        /** Reports that a remote host does not lead the group in the given term. */
+        void suspectLeader(long group, long term, NodeId leader);
+    }
+
+    /** Registers a quiescent follower with its leader's host and term. */
+    static final class Registration {
+        private final ReplicaQuiescence replica;
+        private final NodeId leader;
+        private final long term;
+
+        /** The index in the host's list of registrations, or {@link #WOKEN} once removed. */
+        private int index;
+
+        private Registration(ReplicaQuiescence replica, NodeId leader, long term) {
+            this.replica = replica;
+            this.leader = leader;
+            this.term = term;
+        }
+
+        NodeId leader() {
+            return leader;
+        }
+
+        long term() {
+            return term;
+        }
+    }
+
+    /** A monitored host and its quiescent followers. */
+    private static final class Watched {
+        final NodeId node;
+        final List<Registration> registrations = new ArrayList<>();
+        boolean probing;
+
+        /** Whether any message arrived since the last probe. Set by any thread. */
+        volatile boolean heard;
+
+        /** Probes since the last message of any kind. */
+        int silent;
+
+        /** Probes since the last probe response. */
+        int unanswered;
+
+        /** The index of the next registration to name in a probe. */
+        int next;
+
+        /** Whether the host has responded since probing last started. */
+        boolean answeredOnce;
+
+        long boot;
+        long bootNonce;
+
+        /** Read by any thread, as is {@link #restarted}. */
+        volatile boolean suspected;
+
+        volatile boolean restarted;
+        boolean waking;
+
+        Watched(NodeId node) {
+            this.node = node;
+        }
+
+        boolean isSuspected() {
+            return suspected || restarted;
+        }
+    }
+
+    /**
+     * Creates the detector for one host.
+     *
+     * @param host the first core loop
+     * @param timeoutNanos the election timeout
+     */
+    public HostFailureDetector(
+            CoreLoop host,
+            Groups groups,
+            RaftListener listener,
+            HostIdentity identity,
+            long timeoutNanos,
+            long seed) {
+        this.host = host;
+        this.groups = groups;
+        this.listener = listener;
+        this.identity = identity;
+        this.self = new ReplicaId(identity.node(), identity.incarnation());
+        this.timeoutNanos = timeoutNanos;
+        this.random = new SplittableRandom(seed);
+    }
+
+    CoreLoop host() {
+        return host;
+    }
+
+    // ---- registration, called on any core loop ----
+
+    /**
+     * Registers a follower that has become quiescent.
+     *
+     * @return the registration to pass to {@link #unregister} when the replica wakes or closes
+     */
+    Registration register(ReplicaQuiescence replica, NodeId leader, long term) {
+        Registration registration = new Registration(replica, leader, term);
+        run(() -> begin(registration));
+        return registration;
+    }
+
+    void unregister(Registration registration) {
+        run(() -> end(registration));
+    }
+
+    boolean isSuspected(NodeId leader) {
+        Watched peer = watched.get(leader);
+        return peer != null && peer.isSuspected();
+    }
+
+    private void run(Runnable task) {
+        if (host.loop().inLoop()) {
+            task.run();
+        } else {
+            host.post(task);
+        }
+    }
+
+    private void begin(Registration registration) {
+        Watched peer = watched.computeIfAbsent(registration.leader, Watched::new);
+        registration.index = peer.registrations.size();
+        peer.registrations.add(registration);
+        if (!peer.probing) {
+            peer.probing = true;
+            peer.silent = 0;
+            peer.unanswered = 0;
+            peer.answeredOnce = false; // it may have restarted since the last probe
+            scheduleProbe(peer);
+        }
+    }
+
+    private void end(Registration registration) {
+        Watched peer = watched.get(registration.leader);
+        if (peer != null && registration.index != WOKEN) {
+            remove(registration, peer);
+        }
+    }
+
+    private static void remove(Registration registration, Watched peer) {
+        Registration last = peer.registrations.remove(peer.registrations.size() - 1);
+        if (last != registration) {
+            peer.registrations.set(registration.index, last);
+            last.index = registration.index;
+        }
+        registration.index = WOKEN;
+    }
+
+    // ---- probing ----
+
+    private void scheduleProbe(Watched peer) {
+        long interval = timeoutNanos / PROBES_PER_TIMEOUT;
+        long wait = interval * 3 / 4 + random.nextLong(interval / 2 + 1);
+        host.loop().at(host.clock().nanoTime() + wait, () -> host.post(() -> probe(peer)));
+    }
+
+    private void probe(Watched peer) {
+        if (peer.registrations.isEmpty()) {
+            peer.probing = false;
+            peer.suspected = false;
+            peer.restarted = false;
+            return;
+        }
+        scheduleProbe(peer);
+        if (peer.heard) {
+            peer.heard = false;
+            peer.silent = 0;
+        }
+        if (peer.silent >= MAX_SILENT_PROBES || peer.unanswered >= MAX_UNANSWERED_PROBES) {
+            suspect(peer);
+        }
+        peer.silent++;
+        peer.unanswered++;
+        host.send(peer.node, self, NO_GROUP, new HostQuestion(claims(peer)));
+    }
+
+    private void suspect(Watched peer) {
+        if (!peer.suspected) {
+            LOG.info(
+                    "Host {} is not responding; waking {} quiescent replicas that follow it",
+                    peer.node,
+                    peer.registrations.size());
+            peer.suspected = true;
+            listener.hostSuspected(peer.node, peer.registrations.size());
+        }
+        wakeAll(peer); // includes replicas that a delayed message has quiesced since
+    }
+
+    /** Returns this host's node ID. */
+    public NodeId node() {
+        return self.node();
+    }
+
+    /** Records a message from a host as a sign that it is alive. Thread-safe. */
+    public void heard(NodeId node) {
+        if (!watched.isEmpty()) {
+            Watched peer = watched.get(node);
+            if (peer != null) {
+                peer.heard = true;
+            }
+        }
+    }
+
+    private List<LeaderClaim> claims(Watched peer) {
+        int count =
+                Math.min(
+                        peer.registrations.size(),
+                        BASE_CLAIMS + peer.registrations.size() / ROUNDS);
+        List<LeaderClaim> claims = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            peer.next = peer.next < peer.registrations.size() ? peer.next : 0;
+            Registration registration = peer.registrations.get(peer.next++);
+            claims.add(new LeaderClaim(registration.replica.key(), registration.term));
+        }
+        return claims;
+    }
+
+    /** Shortens the timeout for a host whose connection broke. */
+    public void disconnected(NodeId node) {
+        Watched peer = watched.get(node);
+        if (peer != null) {
+            peer.heard = false;
+            peer.silent = Math.max(peer.silent, MAX_SILENT_PROBES - MAX_PROBES_AFTER_DISCONNECT);
+        }
+    }
+
+    // ---- receiving ----
+
+    /**
+     * Handles a host-level message.
+     *
+     * @return false if the message is for a replica
+     */
+    boolean received(NodeId from, Message message) {
+        if (message instanceof HostQuestion question) {
+            onProbe(from, question);
+        } else if (message instanceof HostAnswer answer) {
+            onProbeResponse(from, answer);
+        } else {
+            return false;
+        }
+        return true;
+    }
+
+    private void onProbe(NodeId from, HostQuestion question) {
+        List<LeaderClaim> wrong = new ArrayList<>(0);
+        for (LeaderClaim claim : question.claims()) {
+            if (!groups.leads(claim.group(), claim.term())) {
+                wrong.add(claim);
+            }
+        }
+        host.send(
+                from, self, NO_GROUP, new HostAnswer(identity.boot(), identity.bootNonce(), wrong));
+    }
+
+    private void onProbeResponse(NodeId from, HostAnswer answer) {
+        Watched peer = watched.get(from);
+        if (peer == null) {
+            return;
+        }
+        peer.silent = 0;
+        peer.unanswered = 0;
+        peer.suspected = false;
+        boolean another = answer.boot() != peer.boot || answer.bootNonce() != peer.bootNonce;
+        if (another && (peer.answeredOnce || !answer.wrong().isEmpty())) {
+            peer.restarted = true;
+            wakeAll(peer);
+        }
+        peer.answeredOnce = true;
+        peer.boot = answer.boot();
+        peer.bootNonce = answer.bootNonce();
+        for (LeaderClaim claim : answer.wrong()) {
+            groups.suspectLeader(claim.group(), claim.term(), from);
+        }
+    }
+
+    // ---- waking ----
+
+    private void wakeAll(Watched peer) {
+        if (!peer.waking) {
+            peer.waking = true;
+            wakeSome(peer, peer.registrations.size() / WAKING_STEPS + 1);
+        }
+    }
+
+    /** Picks at random, so that two hosts rarely wake replicas of one group at the same time. */
+    private void wakeSome(Watched peer, int count) {
+        for (int i = 0; i < count && peer.isSuspected() && !peer.registrations.isEmpty(); i++) {
+            Registration picked = peer.registrations.get(random.nextInt(peer.registrations.size()));
+            remove(picked, peer);
+            picked.replica.suspects(peer.node);
+        }
+        peer.restarted = peer.restarted && !peer.registrations.isEmpty();
+        peer.waking = peer.isSuspected() && !peer.registrations.isEmpty();
+        if (peer.waking) {
+            long step = timeoutNanos / (2 * WAKING_STEPS);
+            host.loop()
+                    .at(
+                            host.clock().nanoTime() + step,
+                            () -> host.post(() -> wakeSome(peer, count)));
+        }
+    }
+}

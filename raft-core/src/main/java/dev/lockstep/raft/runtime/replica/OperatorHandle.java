@@ -1,0 +1,168 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The entry point for a replica's administrative requests: reports, leadership transfers,
+ * membership changes and snapshots. Thread-safe.
+ */
+public final class OperatorHandle {
+
+    private final GroupHandle group;
+    private final AtomicInteger waiters = new AtomicInteger();
+
+    OperatorHandle(GroupHandle group) {
+        this.group = group;
+    }
+
+    /**
+     * Reports the replication progress of this replica's peers.
+     *
+     * @param mapper builds the result on the core loop, while the view is consistent with the list
+     */
+    public <T> CompletableFuture<T> report(Function<List<PeerProgress>, T> mapper) {
+        return submit(true, (open, waiter) -> waiter.succeed(mapper.apply(open.peers())));
+    }
+
+    /** Counts the members, excluding the leader and witnesses, that have persisted the index. */
+    public CompletableFuture<Integer> copies(long index) {
+        long untilNanos = group.deadlineNanos();
+        return submit(true, (open, waiter) -> open.requests.copies(index, untilNanos, waiter));
+    }
+
+    public CompletableFuture<NodeId> awaitLeader() {
+        return submit(false, (open, waiter) -> open.requests.awaitLeader(waiter));
+    }
+
+    public CompletableFuture<Configuration> awaitVoter(NodeId node) {
+        return submit(false, (open, waiter) -> open.requests.awaitVoter(node, waiter));
+    }
+
+    /**
+     * Transfers leadership to a voter, or to the best one if the target is null. Fails if this
+     * replica is not the leader.
+     */
+    public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
+        long untilNanos = group.deadlineNanos();
+        return submit(
+                quorumCall(),
+                true,
+                (open, waiter) -> open.requests.transfer(target, untilNanos, waiter));
+    }
+
+    /** Transfers leadership only if the peer can take over at once and the membership is stable. */
+    public CompletableFuture<NodeId> transferIfEligible(NodeId peer) {
+        long untilNanos = group.deadlineNanos();
+        return submit(
+                true,
+                (open, waiter) -> {
+                    if (open.requests.substitutes().contains(peer)) {
+                        open.requests.transfer(peer, untilNanos, waiter);
+                    } else {
+                        waiter.fail(
+                                new NotDone(
+                                        NotDone.Reason.REFUSED,
+                                        "leadership of group "
+                                                + group.group()
+                                                + " was not transferred to "
+                                                + peer
+                                                + ": this host is no longer the leader, the "
+                                                + "membership is changing, or "
+                                                + peer
+                                                + " is lagging"));
+                    }
+                });
+    }
+
+    /**
+     * Returns the possible targets for leader balancing, or none if this replica is not the leader.
+     */
+    public CompletableFuture<List<NodeId>> substitutes() {
+        Waiter<List<NodeId>> waiter =
+                new Waiter<>(group.callbacks().completionLoop()); // runs no application code
+        group.lifecycle()
+                .submit(true, open -> waiter.succeed(open.requests.substitutes()), waiter::fail);
+        return waiter.future();
+    }
+
+    /** Takes a snapshot of the applied state, and completes with its index. */
+    public CompletableFuture<Long> snapshot() {
+        PendingCall<Long> call = newCall();
+        return submit(
+                call,
+                false,
+                (open, waiter) -> {
+                    if (!open.core.self().isWitness()
+                            && open.core.snapshotIndex() < open.applyTracker.submittedIndex()) {
+                        call.routed(PendingCall.Route.CORE_APPLY_COMPLETION);
+                    }
+                    open.requests.snapshot(waiter);
+                });
+    }
+
+    /** Changes the membership, forwarding the request to the leader if necessary. */
+    public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
+        long untilNanos = group.deadlineNanos();
+        return submit(
+                quorumCall(),
+                true,
+                (open, waiter) -> open.requests.change(change, untilNanos, waiter));
+    }
+
+    private <T> PendingCall<T> newCall() {
+        return new PendingCall<>(group, PendingCall.Route.CORE_COMPLETION);
+    }
+
+    private <T> PendingCall<T> quorumCall() {
+        PendingCall<T> call = newCall();
+        call.needsQuorum();
+        return call;
+    }
+
+    private <T> CompletableFuture<T> submit(
+            boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
+        return submit(newCall(), hasDeadline, request);
+    }
+
+    private <T> CompletableFuture<T> submit(
+            PendingCall<T> call, boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
+        NotDone rejection = group.lifecycle().rejection();
+        if (rejection != null) {
+            return CompletableFuture.failedFuture(rejection);
+        }
+        if (waiters.incrementAndGet() > Waiter.MAX_WAITERS) {
+            waiters.decrementAndGet();
+            return CompletableFuture.failedFuture(tooManyWait());
+        }
+        Waiter<T> waiter = new Waiter<>(call.future(), call::deliver);
+        CompletableFuture<T> unusedEnd =
+                waiter.future().whenComplete((answer, cause) -> waiters.decrementAndGet());
+        group.lifecycle().submit(hasDeadline, open -> request.accept(open, waiter), waiter::fail);
+        return waiter.future();
+    }
+
+    private Overloaded tooManyWait() {
+        Duration retryAfter = group.options().heartbeatInterval();
+        return new Overloaded(
+                Waiter.MAX_WAITERS
+                        + " administrative calls, such as waits for a leader or a snapshot, are"
+                        + " already pending in group "
+                        + group.group()
+                        + "; nothing was done",
+                retryAfter);
+    }
+}

@@ -1,0 +1,110 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns when a node was added to {@code peers} but not to the group. Such a node lists itself as an
+ * initial voter of a group that was bootstrapped without it. A node that joins, or that was left
+ * out on purpose, does not list itself. Confined to the core loop.
+ */
+final class PeerListCheck {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerListCheck.class);
+
+    /** Leaves time for a {@code changeMembers} call that follows {@code open}. */
+    private static final int GRACE_ELECTION_TIMEOUTS = 2;
+
+    private static final String REMEDY =
+            "Editing peers does not change the members of an existing group. On each new node, call"
+                    + " RaftHost.join(...) instead of open(...), or add it with changeMembers(...)";
+
+    private final RaftCore core;
+    private final GroupHandle group;
+
+    /** Nodes in any configuration seen since the replica was opened. */
+    private final Set<NodeId> seenMembers = new TreeSet<>();
+
+    private final Set<NodeId> suspects = new TreeSet<>();
+
+    PeerListCheck(RaftCore core, GroupHandle group) {
+        this.core = core;
+        this.group = group;
+    }
+
+    void configurationChanged(Configuration now) {
+        boolean first = seenMembers.isEmpty();
+        now.membership().replicas().forEach(member -> seenMembers.add(member.node()));
+        NodeId self = core.self().node();
+        List<NodeId> listed = core.foundingState().initialNodes();
+        if (!first || !listed.contains(self) || !isInitial(now)) {
+            return;
+        }
+        if (!seenMembers.contains(self)) {
+            suspect(self);
+        } else if (!seenMembers.containsAll(listed)) {
+            // Not a warning: these nodes may be about to join.
+            group.log()
+                    .info(
+                            LOG,
+                            "{} on {}: the peers are {}, but the members are {}. {}",
+                            group.group(),
+                            self,
+                            listed,
+                            List.copyOf(seenMembers),
+                            REMEDY);
+        }
+    }
+
+    void received(NodeId from, FoundingState theirs) {
+        Configuration now = group.view().configuration();
+        // A removed member also announces itself, but it holds the bootstrap record, and the
+        // membership has changed.
+        if (now != null
+                && now.membership().contains(core.self())
+                && theirs.initialNodes().contains(from)
+                && (theirs.founding() == null || isInitial(now))) {
+            suspect(from);
+        }
+    }
+
+    private static boolean isInitial(Configuration configuration) {
+        return configuration.index() == 0;
+    }
+
+    private void suspect(NodeId node) {
+        if (!seenMembers.contains(node) && suspects.add(node)) {
+            long graceNanos = GRACE_ELECTION_TIMEOUTS * group.options().electionTimeout().toNanos();
+            group.coreLoop().after(graceNanos, () -> warnUnlessAdded(node));
+        }
+    }
+
+    private void warnUnlessAdded(NodeId node) {
+        NodeId self = core.self().node();
+        Configuration now = group.view().configuration();
+        // A new member hears from the leader before it receives the entry that added it.
+        boolean added = seenMembers.contains(node) || (node.equals(self) && core.leader() != null);
+        if (!added
+                && now != null
+                && core.fault() == null
+                && group.lifecycle().rejection() == null) {
+            group.log()
+                    .warn(
+                            LOG,
+                            "{} on {}: {} has opened the group but is not a member, so it has no"
+                                    + " vote and no copy of the data. The last known voters are {}. {}",
+                            group.group(),
+                            self,
+                            node,
+                            now.membership().voters().stream().map(ReplicaId::node).toList(),
+                            REMEDY);
+        }
+    }
+}

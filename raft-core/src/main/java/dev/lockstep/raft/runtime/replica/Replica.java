@@ -1,0 +1,537 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.admin.AdminCoordinator;
+import dev.lockstep.raft.runtime.admin.CopyCountRequests;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.DurableMachineState;
+import dev.lockstep.raft.runtime.apply.SessionExpiry;
+import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
+import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.request.Reads;
+import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
+import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.spi.StateMachine;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Drives one core: delivers its events and drains its effects. {@link ReplicaRequests} handles
+ * local clients, {@link ReplicaMessages} handles peers, and {@link ReplicaEffects} runs the
+ * effects; all three use this class's fields. Confined to the core loop unless noted.
+ */
+public final class Replica implements SnapshotOwner {
+    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+    /** The most read index requests that stay outstanding for one read. */
+    private static final int MAX_REQUESTS_PER_READ = 8;
+
+    final GroupId group;
+    private final long key;
+    final RaftCore core;
+    final CoreLoop host;
+    final GroupTurn turn;
+    final EntryLoader loader;
+    final Applier applier;
+    final Proposals proposals;
+    final ApplyTracker applyTracker;
+    final GroupHandle handle;
+    final Reads reads;
+    final SessionExpiry sessionExpiry;
+    final AdminCoordinator admin;
+    final CopyCountRequests copies;
+    final ReplySender replies;
+    final RaftOptions options;
+    final StatusPublisher publisher;
+    final PeerListCheck peerList;
+    final GroupView view;
+    final ReplicaSnapshots snapshots;
+    final ReplicaWrites writes;
+    final ReplicaRequests requests;
+    final ReplicaMessages messages;
+    final ReplicaEffects effects;
+    private final ReplicaQuiescence quiescence;
+    private final DeadlineTimer timer;
+    private final TimerBarrier timerBarrier;
+    private long drainNanos;
+
+    /** Null if metrics are disabled. */
+    final @Nullable ReplicaMeter meter;
+
+    private boolean closed;
+
+    /** An internal error that has not been reported to the core yet, or null. */
+    private @Nullable Throwable unreportedBug;
+
+    /** Owned by {@link EntryCacheLimiter}. */
+    private final EntryCacheLimiter.Account entryMemory;
+
+    public Replica(
+            GroupId group,
+            RaftCore core,
+            CoreLoop host,
+            LogStore store,
+            EventLoop readLoop,
+            Executor snapshotLoop,
+            EventLoop receiveLoop,
+            StateMachine machine,
+            @Nullable DurableMachineState durable,
+            GroupHandle handle,
+            RaftOptions options,
+            RaftListener listener) {
+        this.group = group;
+        this.key = group.key();
+        this.requests = new ReplicaRequests(this);
+        this.messages = new ReplicaMessages(this);
+        this.effects = new ReplicaEffects(this);
+        this.core = core;
+        this.entryMemory = new EntryCacheLimiter.Account(core::cachedBytes, core::freeMemory);
+        this.host = host;
+        this.timerBarrier = host.timerBarrier();
+        this.turn = handle.turn();
+        this.loader =
+                new EntryLoader(
+                        group,
+                        this,
+                        core,
+                        store,
+                        readLoop,
+                        turn,
+                        again -> host.after(options.heartbeatInterval().toNanos(), again));
+        this.options = options;
+        this.view = handle.view();
+        this.publisher = new StatusPublisher(group, core.self(), view, listener, handle.log());
+        this.peerList = new PeerListCheck(core, handle);
+        this.writes = new ReplicaWrites(group, this, core, host, turn);
+        this.quiescence = new ReplicaQuiescence(this, core, host, publisher);
+        this.timer = new DeadlineTimer(turn, () -> step(Event.Wake.INSTANCE));
+        this.meter =
+                host.metrics() == RaftMetrics.NONE
+                        ? null
+                        : new ReplicaMeter(group, host.clock(), host.metrics());
+        this.admin =
+                new AdminCoordinator(
+                        host, options, core.self(), this::step, messages::sendSoon, view);
+        this.copies = new CopyCountRequests();
+        this.replies = new ReplySender(host, turn, options, core::term, messages::sendSoon);
+        this.proposals =
+                new Proposals(
+                        options.heartbeatInterval().dividedBy(2),
+                        options.electionTimeout(),
+                        handle.admission()::retryHint,
+                        handle.pendingBytes(),
+                        handle::nextId);
+        this.applyTracker =
+                new ApplyTracker(
+                        core,
+                        options,
+                        proposals,
+                        turn,
+                        view,
+                        index -> step(new Event.Applied(index)));
+        this.handle = handle;
+        this.reads = new Reads(handle.nextId());
+        this.applier =
+                new Applier(
+                        group,
+                        handle.log(),
+                        machine,
+                        durable,
+                        handle.applyQueue(),
+                        applyTracker::reached,
+                        fault -> turn.post(() -> fail(fault)),
+                        hash -> turn.post(() -> step(new Event.Hashed(hash))),
+                        host.clock(),
+                        host.metrics());
+        this.sessionExpiry =
+                new SessionExpiry(
+                        options,
+                        applier,
+                        expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
+        this.snapshots =
+                new ReplicaSnapshots(
+                        group,
+                        this,
+                        handle.log(),
+                        applier,
+                        store.snapshots(),
+                        snapshotLoop,
+                        receiveLoop,
+                        readLoop,
+                        listener);
+    }
+
+    /** Restores the state machine from the newest snapshot. Called before any event. */
+    public void restore(SnapshotMeta snapshot) {
+        applyTracker.startAfter(snapshot.position().index());
+        snapshots.restoreAtOpen(snapshot, () -> view.applied(snapshot.position().index()));
+    }
+
+    GroupTurn turn() {
+        return turn;
+    }
+
+    /** Returns when the current drain started. */
+    long drainNanos() {
+        return drainNanos;
+    }
+
+    GroupLogger log() {
+        return handle.log();
+    }
+
+    long key() {
+        return key;
+    }
+
+    // ---- status ----
+
+    /** Returns whether pending requests can still complete other than by timing out. */
+    boolean canMakeProgress() {
+        return core.fault() == null
+                && (effects.leader() != null || proposals.hasInFlight() || hasPendingResults());
+    }
+
+    /** Returns whether an appended proposal or a reply to a connected peer is still pending. */
+    boolean hasPendingResults() {
+        return replies.hasPending() || proposals.hasAdmitted() || applyTracker.hasPendingResults();
+    }
+
+    boolean leads() {
+        return effects.role() == Role.LEADER;
+    }
+
+    /** Returns whether a leadership transfer or an election is in progress. */
+    boolean awaitsSuccessor() {
+        return core.isTransferring() || (effects.leader() == null && core.fault() == null);
+    }
+
+    // ---- events ----
+
+    void connection(NodeId peer, boolean connected) {
+        if (!connected && meter != null) {
+            meter.disconnected(peer);
+        }
+        step(connected ? new Event.Connected(peer) : new Event.Disconnected(peer));
+    }
+
+    public ReplicaQuiescence quiescence() {
+        return quiescence;
+    }
+
+    EntryCacheLimiter.Account entryMemory() {
+        return entryMemory;
+    }
+
+    @Override
+    public void post(Runnable task) {
+        turn.post(task);
+    }
+
+    @Override
+    public void sendChunk(ReplicaId to, SnapshotChunk chunk) {
+        messages.sendChunk(to, chunk);
+    }
+
+    @Override
+    public void fail(Fault fault) {
+        step(new Event.Failed(fault));
+    }
+
+    /** Reports a change in the log's free space, with the fault if the disk is full. */
+    void spaceChanged(LogRoom room, @Nullable Fault diskFull) {
+        view.diskFull(diskFull);
+        step(new Event.RoomChanged(room));
+    }
+
+    @Override
+    public void restored(long index) {
+        applyTracker.reached(index);
+    }
+
+    /** Returns whether the replica must send no more messages. */
+    boolean isStopped() {
+        return closed || core.fault() != null || unreportedBug != null;
+    }
+
+    @Override
+    public void step(Event event) {
+        if (!closed) {
+            reportBug();
+            try {
+                long now = host.clock().nanoTime();
+                long wallMillis = host.clock().wallMillis();
+                if (hostStalled(now)) {
+                    core.step(now, wallMillis, new Event.StoodStill());
+                }
+                core.step(now, wallMillis, event);
+                // After the event, which may be the response that keeps the leader from stepping
+                // down at this heartbeat.
+                if (core.role() == Role.LEADER && wakeNanos() <= now) {
+                    core.step(now, wallMillis, Event.Beat.INSTANCE);
+                }
+            } catch (Throwable e) {
+                haltOnBug(e);
+            }
+            quiescence.update();
+            turn.schedule();
+        }
+    }
+
+    /** Returns whether this host has stalled, so that messages from peers may still be unread. */
+    private boolean hostStalled(long now) {
+        long timeout = options.electionTimeout().toNanos() / 2;
+        long deadline = core.deadlineNanos();
+        return deadline <= now - timeout
+                || (timerBarrier.isTransportStalled(now, timeout)
+                        && (core.role() == Role.LEADER || deadline <= now));
+    }
+
+    /**
+     * Halts this group, and no other, after a bug or an out-of-memory error. The core has lost
+     * effects, so no later effect may run. If reporting the failure also runs out of memory, it is
+     * retried before any other work.
+     */
+    private void haltOnBug(Throwable bug) {
+        unreportedBug = bug;
+        reportBug();
+    }
+
+    private void reportBug() {
+        Throwable bug = unreportedBug;
+        if (bug == null) {
+            return;
+        }
+        Fault fault =
+                new Fault(
+                        Fault.Code.BUG,
+                        "group "
+                                + group
+                                + " on "
+                                + core.self()
+                                + " stopped after an internal error: "
+                                + Throwables.text(bug)
+                                + ". Acknowledged writes are safe. Unless the process ran out "
+                                + "of memory, please report this with the log output.");
+        core.step(host.clock().nanoTime(), host.clock().wallMillis(), new Event.Failed(fault));
+        unreportedBug = null;
+        log().error(LOG, "Group {} on {} stopped after an internal error", group, core.self(), bug);
+    }
+
+    // ---- end of a turn ----
+
+    /** Offers pending requests to the core and runs the resulting effects. */
+    void drain() {
+        if (closed) {
+            return;
+        }
+        reportBug();
+        long now = host.clock().nanoTime();
+        drainNanos = now;
+        messages.reportUnsent();
+        expire(now);
+        sessionExpiry.drain(now, core.timestampMillis(now, host.clock().wallMillis()));
+        runEffects(() -> offer(now));
+        reads.run(applyTracker.submittedIndex(), applier.queries()::query);
+        updateView();
+        handle.admission().viewUpdated(proposals.refusedBytes(), now);
+        if (meter != null) {
+            meter.committedUpTo(core.commitIndex(), now);
+        }
+        publisher.runsOnWitness(core.runsOnWitness());
+        publishLeadership();
+        quiescence.update(); // the core may have halted during the drain
+        arm(now);
+        writes.endOfTurn();
+        view.noLeaderCause(NoLeaderCause.of(core, view, host.replicas().connections()));
+    }
+
+    /**
+     * Runs an action and then the core's effects. A failure in either halts the replica, because
+     * effects are matched to offered proposals by their order.
+     */
+    private void runEffects(Runnable before) {
+        try {
+            before.run();
+            core.drainEffects(effects);
+        } catch (Throwable e) {
+            haltOnBug(e);
+            core.drainEffects(effects); // only the effects of halting remain
+        }
+    }
+
+    /** Announces leadership only once the state machine has applied all earlier terms' entries. */
+    private void publishLeadership() {
+        boolean established =
+                effects.role() == Role.LEADER && core.termAt(core.appliedIndex()) == core.term();
+        publisher.updateLeadership(established ? core.term() : 0);
+    }
+
+    private void updateView() {
+        view.update(core, proposals.unfinished());
+    }
+
+    /** Returns the peers' progress, and updates the view to match. */
+    List<PeerProgress> peers() {
+        updateView();
+        return core.peers(host.clock().nanoTime());
+    }
+
+    /** Counts the members, excluding this leader and witnesses, that have persisted the index. */
+    int copies(long index) {
+        return CopyCountRequests.count(peers(), view.configuration(), index);
+    }
+
+    private void expire(long now) {
+        proposals.expireReplies(now);
+        if (proposals.deadlineNanos() <= now) {
+            proposals.expire(now, view.noLeaderCause());
+        }
+        if (!reads.isEmpty() && reads.deadlineNanos() <= now) {
+            reads.expire(
+                    now,
+                    (read, why) -> read.fail(NoLeaderCause.explain(why, view.noLeaderCause())));
+        }
+    }
+
+    private void offer(long now) {
+        if (effects.leader() == null || now < effects.retryNanos()) {
+            return;
+        }
+        proposals.resume(now);
+        proposals.offerAll(
+                proposal ->
+                        step(
+                                new Event.Propose(
+                                        Ticket.local(proposal.id()),
+                                        proposal.kind,
+                                        proposal.payload())));
+        if (effects.role() != Role.LEADER) {
+            long timeout = options.electionTimeout().toNanos() / 2;
+            reads.retry(now - timeout);
+            reads.forget(now - MAX_REQUESTS_PER_READ * timeout);
+        }
+        if (reads.hasFresh()) {
+            reads.requestIndex(now, this::step);
+        }
+    }
+
+    /**
+     * Returns the core's deadline, rounded down on a leader to a multiple of the heartbeat
+     * interval. All leaders then wake the loop once per interval, and their heartbeats to a peer
+     * are sent together.
+     */
+    private long wakeNanos() {
+        long deadline = core.deadlineNanos();
+        if (core.role() != Role.LEADER || deadline == RaftCore.NO_DEADLINE) {
+            return deadline;
+        }
+        long interval = options.heartbeatInterval().toNanos();
+        return Math.floorDiv(deadline, interval) * interval;
+    }
+
+    private void arm(long now) {
+        long deadline = Math.min(wakeNanos(), proposals.deadlineNanos());
+        if (!reads.isEmpty()) {
+            deadline = Math.min(deadline, reads.deadlineNanos());
+        }
+        if (reads.awaitsIndex()) {
+            deadline = Math.min(deadline, now + options.electionTimeout().toNanos() / 2);
+        }
+        deadline = Math.min(deadline, Math.max(proposals.replyDeadlineNanos(), now + 1));
+        deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
+        boolean isLed = effects.leader() != null;
+        if (isLed && proposals.resumeNanos() != Long.MAX_VALUE) {
+            deadline = Math.min(deadline, Math.max(proposals.resumeNanos(), effects.retryNanos()));
+        }
+        if (isLed && (proposals.isWaiting() || reads.hasFresh())) {
+            deadline = Math.min(deadline, Math.max(effects.retryNanos(), now + 1));
+        }
+        timer.setFor(deadline);
+    }
+
+    void failIfHalted() {
+        if (core.fault() != null) {
+            failRequests(core.fault());
+        }
+    }
+
+    static NotDone halted(Fault fault) {
+        return new NotDone(NotDone.Reason.HALTED, "this replica has stopped: " + fault);
+    }
+
+    /**
+     * Fails pending requests. Reads on the apply queue still run, unless the state may be wrong.
+     */
+    void failRequests(Fault fault) {
+        NotDone why = halted(fault);
+        if (core.isDistrusted()) {
+            reads.failAll(read -> read.fail(why));
+        }
+        failWaiting(why);
+    }
+
+    /** Fails pending requests and detaches the replica, even if an exception occurs. */
+    void close() {
+        try {
+            String cause = view.noLeaderCause();
+            NotDone why =
+                    new NotDone(
+                            NotDone.Reason.CLOSED,
+                            "group "
+                                    + group
+                                    + " was closed on this host; nothing was done"
+                                    + (cause == null ? "" : ". It had no leader: " + cause));
+            reads.failAll(read -> read.fail(why));
+            failWaiting(why);
+            if (leads()) { // no successor took over, so spare the followers an election timeout
+                runEffects(() -> step(new Event.Resign()));
+            }
+            publishLeadership();
+        } finally {
+            closed = true;
+            replies.close();
+            applier.close();
+            timer.cancel();
+            host.replicas().remove(this);
+            quiescence.unregister();
+            snapshots.abandon(new SnapshotTask.Abandon());
+        }
+    }
+
+    /** Fails all pending requests except the reads on the apply queue. */
+    private void failWaiting(NotDone why) {
+        copies.failAll(why);
+        proposals.failAll(why);
+        reads.failWaiting(read -> read.fail(why));
+        snapshots.failAll(why);
+        admin.failAll(why);
+    }
+}

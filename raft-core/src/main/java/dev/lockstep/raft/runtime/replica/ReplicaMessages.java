@@ -1,0 +1,156 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CountCopies;
+import dev.lockstep.raft.message.EntryCopy;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.spi.Envelope;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Receives and sends one replica's messages. Confined to the core loop. */
+final class ReplicaMessages {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaMessages.class);
+
+    private final Replica replica;
+
+    /** Appends that the transport has rejected since the last drain. */
+    private final List<Event.Unsent> unsent = new ArrayList<>();
+
+    ReplicaMessages(Replica replica) {
+        this.replica = replica;
+    }
+
+    // ---- receiving ----
+
+    /** Queues a message for the group's turn. */
+    void arrived(ReplicaId from, Message message) {
+        replica.turn.add(
+                new GroupTurn.Task(replica.turn) {
+                    @Override
+                    void perform() {
+                        receive(from, message);
+                    }
+                },
+                true);
+    }
+
+    private void receive(ReplicaId from, Message message) {
+        replica.quiescence().applyPendingSuspicion();
+        if (message instanceof RequestChange request) {
+            replica.admin.changeFor(
+                    new Ticket(from, request.id()),
+                    replica.replies.to(from, request.id()),
+                    replica.handle.nextId(),
+                    request.change());
+        } else if (message instanceof CountCopies count) {
+            ReplyCompletion answer = replica.replies.to(from, count.id());
+            if (replica.leads()) {
+                answer.done(count.index(), Payload.of((long) replica.copies(count.index())));
+            } else {
+                answer.notLeader();
+            }
+        } else if (message instanceof ForwardProposal forward
+                && (replica.handle.lifecycle().isClosing() || replica.core.fault() != null)) {
+            replica.replies.to(from, forward.id()).notLeader(); // retry at the next leader
+        } else if (message instanceof ForwardProposal forward
+                && replica.handle.admission().isCacheOverfull()) {
+            replica.replies.to(from, forward.id()).notDone(replica.proposals.overloaded());
+        } else if (message instanceof ProposalReply reply
+                && (replica.admin.replied(from, reply) || replica.copies.replied(reply))) {
+            replica.turn.schedule();
+        } else if (message instanceof ProposalReply reply) {
+            long now = replica.host.clock().nanoTime();
+            if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
+                replica.handle.admission().refusedByLeader(Proposals.hintOf(reply), now);
+            }
+            if (replica.proposals.replied(
+                    from, reply, replica.handle.callbacks().completionLoop()::execute, now)) {
+                // Back off, or the proposal would bounce until a new leader is known.
+                replica.effects.retryLater();
+            }
+            replica.turn.schedule();
+        } else if (message instanceof EntryCopy copy && !replica.loader.isCopy(copy.entry())) {
+            replica.log()
+                    .warn(
+                            LOG,
+                            "{} sent {} a copy of entry {} of group {} that does not "
+                                    + "match the local log; ignoring it",
+                            from,
+                            replica.core.self(),
+                            copy.entry().position(),
+                            replica.group);
+        } else {
+            if (replica.meter != null) {
+                replica.meter.received(from, message);
+            }
+            replica.step(new Event.Received(from, message));
+            if (message instanceof FoundingState state) {
+                replica.peerList.received(from.node(), state);
+            }
+        }
+    }
+
+    // ---- sending ----
+
+    /** Sends messages that waited for a sync, unless the replica has stopped. */
+    void sendDurable(List<Effect.Send> released) {
+        if (replica.isStopped()) {
+            return;
+        }
+        for (int i = 0; i < released.size(); i++) {
+            send(released.get(i));
+        }
+    }
+
+    void send(Effect.Send effect) {
+        if (!send(effect.to(), effect.message())
+                && effect.message() instanceof AppendEntries append) {
+            unsent.add(new Event.Unsent(effect.to(), append));
+        }
+    }
+
+    boolean send(ReplicaId to, Message message) {
+        boolean sent =
+                replica.host.send(
+                        to.node(), new Envelope(replica.key(), replica.core.self(), message));
+        if (sent && replica.meter != null) {
+            replica.meter.sent(to, message);
+        }
+        return sent;
+    }
+
+    boolean sendSoon(ReplicaId to, Message message) {
+        replica.turn.schedule(); // so that the network is flushed
+        return send(to, message);
+    }
+
+    void sendChunk(ReplicaId to, SnapshotChunk chunk) {
+        if (!replica.isStopped()) {
+            send(to, chunk);
+            replica.turn.schedule(); // so that the network is flushed
+        }
+    }
+
+    /** Reports rejected appends to the core, which resends them. */
+    void reportUnsent() {
+        if (!unsent.isEmpty()) {
+            unsent.forEach(replica::step);
+            unsent.clear();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.monitor.StatusPublisher;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Registers a quiescent replica with the {@link HostFailureDetector}, and replays missed connection
+ * events when it wakes. Confined to the core loop unless noted.
+ */
+public final class ReplicaQuiescence {
+    private final Replica replica;
+    private final RaftCore core;
+    private final CoreLoop host;
+    private final StatusPublisher publisher;
+
+    private boolean quiescent;
+
+    /** Null unless the replica is a quiescent follower. */
+    private HostFailureDetector.@Nullable Registration registration;
+
+    /** The connection event counter when the replica became quiescent. */
+    private int connectionVersion;
+
+    ReplicaQuiescence(Replica replica, RaftCore core, CoreLoop host, StatusPublisher publisher) {
+        this.replica = replica;
+        this.core = core;
+        this.host = host;
+        this.publisher = publisher;
+    }
+
+    long key() {
+        return replica.key();
+    }
+
+    /** Checks after each step whether the core has entered or left quiescence. */
+    void update() {
+        if (core.isAsleep() != quiescent) {
+            quiescent = !quiescent;
+            publisher.quiescenceChanged(quiescent);
+            if (quiescent) {
+                connectionVersion = host.replicas().connectionVersion();
+                register();
+                core.freeMemory(); // all entries are durable and unlikely to be read soon
+            } else {
+                unregister();
+                replayConnections();
+            }
+        } else if (quiescent && !isRegisteredWith(leaderHost())) {
+            // A new leader, whose earlier messages were all lost, has quiesced this replica.
+            unregister();
+            register();
+        }
+    }
+
+    /** Returns the leader's node, or null if it is this replica or unknown. */
+    private @Nullable NodeId leaderHost() {
+        ReplicaId leading = core.leader();
+        return leading == null || leading.equals(core.self()) ? null : leading.node();
+    }
+
+    private boolean isRegisteredWith(@Nullable NodeId leader) {
+        return registration == null
+                ? leader == null
+                : registration.leader().equals(leader) && registration.term() == core.term();
+    }
+
+    private void register() {
+        NodeId leader = leaderHost();
+        if (leader != null) {
+            registration = host.failureDetector().register(this, leader, core.term());
+        }
+    }
+
+    private void replayConnections() {
+        if (connectionVersion != host.replicas().connectionVersion()) {
+            host.replicas().connections().forEach(replica::connection);
+        }
+    }
+
+    void unregister() {
+        if (registration != null) {
+            host.failureDetector().unregister(registration);
+            registration = null;
+        }
+    }
+
+    // ---- failure detection ----
+
+    /** Reports that the leader's host is suspected. Thread-safe. */
+    void suspects(NodeId leaderHost) {
+        replica.turn().post(() -> replica.step(new Event.Suspected(leaderHost)));
+    }
+
+    /** Reports a suspected leader, if the replica is still in the given term. */
+    public void suspects(NodeId leaderHost, long term) {
+        if (core.term() == term) {
+            replica.step(new Event.Suspected(leaderHost));
+        }
+    }
+
+    /**
+     * Applies a pending suspicion early, so that the replica does not deny a vote for a failed
+     * leader.
+     */
+    void applyPendingSuspicion() {
+        if (registration != null && host.failureDetector().isSuspected(registration.leader())) {
+            replica.step(new Event.Suspected(registration.leader()));
+        }
+    }
+
+    // ---- connections ----
+
+    /**
+     * Returns whether a connection event must be delivered now. A quiescent leader needs it if it
+     * quiesced without that peer, or has lost its quorum.
+     */
+    boolean needsEvent(NodeId peer, boolean connected) {
+        return !quiescent
+                || (connected ? core.sleepsWithout(peer) : !core.reachesQuorum(this::isConnected));
+    }
+
+    private boolean isConnected(NodeId peer) {
+        return host.replicas().connections().getOrDefault(peer, true);
+    }
+
+    /** Delivers a connection event, or defers it if the replica has become quiescent meanwhile. */
+    void connectionChanged(NodeId peer, boolean connected) {
+        if (!needsEvent(peer, connected)) {
+            connectionVersion = host.replicas().connectionVersion() - 1;
+        } else if (quiescent && !connected) {
+            host.replicas()
+                    .connections()
+                    .forEach(replica::connection); // includes the events that it missed
+        } else {
+            replica.connection(peer, connected);
+        }
+    }
+}

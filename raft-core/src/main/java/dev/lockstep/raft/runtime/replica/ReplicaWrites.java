@@ -1,0 +1,100 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.log.SyncGate;
+import dev.lockstep.raft.spi.ReplicaWrite;
+
+/**
+ * Submits a replica's log writes, and releases the messages that wait for them. Confined to the
+ * core loop.
+ */
+final class ReplicaWrites {
+    private final GroupId group;
+    private final Replica replica;
+    private final RaftCore core;
+    private final CoreLoop host;
+    private final GroupTurn turn;
+    private final GroupCommitWriter.Lane lane;
+    private final SyncGate gate = new SyncGate();
+
+    /** Whether the core needs to learn of a completed sync immediately. */
+    private boolean awaitsDisk = true;
+
+    ReplicaWrites(GroupId group, Replica replica, RaftCore core, CoreLoop host, GroupTurn turn) {
+        this.group = group;
+        this.replica = replica;
+        this.core = core;
+        this.host = host;
+        this.turn = turn;
+        this.lane = new GroupCommitWriter.Lane(host);
+    }
+
+    /** Submits a write. {@code sinceNanos} is the start of the drain that produced it. */
+    void persist(Effect.Persist effect, long sinceNanos) {
+        SyncGate.PendingWrite pending = gate.persist(effect.token());
+        ReplicaWrite write =
+                new ReplicaWrite(
+                        group,
+                        effect.founding(),
+                        effect.hardState(),
+                        effect.truncateFrom(),
+                        effect.base(),
+                        effect.copies(),
+                        effect.entries());
+        host.write(
+                new GroupCommitWriter.Job(
+                        write,
+                        lane,
+                        lane.seenRefusals(),
+                        sinceNanos,
+                        () -> durable(pending),
+                        log -> turn.add(() -> unwritten(log)),
+                        fault -> turn.add(() -> replica.fail(fault))));
+    }
+
+    /** Holds a message until all earlier writes are durable. Returns false if they already are. */
+    boolean holdBack(Effect.Send send) {
+        return gate.holdsBack(send);
+    }
+
+    void endOfTurn() {
+        awaitsDisk = core.awaitsDisk();
+    }
+
+    /**
+     * Sends the messages that waited for a sync. The core learns of the sync before its next event,
+     * but gets a turn for it only if it is waiting for the disk.
+     */
+    private void durable(SyncGate.PendingWrite done) {
+        boolean awaited = awaitsDisk || turn.isDue(); // earlier tasks must run first
+        if (!awaited) {
+            replica.messages.sendDurable(gate.open(done));
+            host.flushSoon();
+        }
+        turn.add(
+                new GroupTurn.Task(turn) {
+                    @Override
+                    void perform() {
+                        if (awaited) {
+                            replica.messages.sendDurable(gate.open(done));
+                        }
+                        if (core.fault() == null) {
+                            replica.step(new Event.Persisted(done.token));
+                        }
+                    }
+                },
+                awaited);
+    }
+
+    /** Handles a write that was rejected by a full disk, together with all later writes. */
+    private void unwritten(WrittenLog log) {
+        lane.acknowledgeRefusal();
+        gate.clear();
+        replica.step(new Event.Unwritten(log));
+    }
+}

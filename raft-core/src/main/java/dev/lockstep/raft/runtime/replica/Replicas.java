@@ -1,0 +1,128 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds the replicas of one core loop, and notifies them of changes in free space and connectivity.
+ * Confined to that loop unless noted.
+ */
+public final class Replicas {
+    private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
+
+    private final CoreLoop host;
+    private final Map<Long, Replica> byKey = new HashMap<>();
+    private LogRoom room = LogRoom.ENOUGH;
+    private @Nullable Fault diskFull;
+
+    /** Read by any thread. */
+    private final Map<NodeId, Boolean> connections = new ConcurrentSkipListMap<>();
+
+    /** Incremented on every connection event. */
+    private int connectionVersion;
+
+    Replicas(CoreLoop host) {
+        this.host = host;
+    }
+
+    /** Returns the replica with the group key, or null if it is not open on this loop. */
+    public @Nullable Replica get(long group) {
+        return byKey.get(group);
+    }
+
+    void add(Replica replica) {
+        byKey.put(replica.key(), replica);
+        if (room != LogRoom.ENOUGH) {
+            replica.spaceChanged(room, diskFull);
+        }
+        connections.forEach(
+                (peer, connected) -> {
+                    // Bootstrap must also know the connected peers, because a silent one may hold
+                    // an existing replica.
+                    if (!connected || replica.core.role() == Role.FOUNDING) {
+                        replica.connection(peer, connected);
+                    }
+                });
+    }
+
+    void remove(Replica replica) {
+        byKey.remove(replica.key(), replica);
+        host.memory().closed(replica.entryMemory());
+    }
+
+    /**
+     * Reports a change in the log's free space.
+     *
+     * @param cause the fault if the disk is full, otherwise null
+     */
+    public void room(LogRoom now, @Nullable Fault cause) {
+        room = now;
+        diskFull = cause;
+        for (Replica replica : byKey.values()) {
+            replica.turn().add(() -> replica.spaceChanged(now, cause));
+        }
+    }
+
+    /** Requests a snapshot of a group whose entries prevent the log from reclaiming space. */
+    public void compact(GroupId group) {
+        Replica replica = byKey.get(group.key());
+        if (replica != null) {
+            replica.step(new Event.Snapshots(new SnapshotEvent.Crowded()));
+        } else {
+            host.log(group, new GroupView())
+                    .warn(
+                            LOG,
+                            "Group {} is not open on this host, and its entries "
+                                    + "prevent log space from being reclaimed. Open the group "
+                                    + "or remove it from this host",
+                            group);
+        }
+    }
+
+    /** Halts all replicas after a storage failure. */
+    public void fail(Fault fault) {
+        byKey.values().forEach(each -> each.turn().add(() -> each.fail(fault)));
+    }
+
+    /** Reports a connection event. Most quiescent replicas learn of it only when they wake. */
+    public void connection(NodeId peer, boolean connected) {
+        connections.put(peer, connected);
+        connectionVersion++;
+        for (Replica replica : byKey.values()) {
+            if (replica.quiescence().needsEvent(peer, connected)) {
+                replica.turn().add(() -> replica.quiescence().connectionChanged(peer, connected));
+            }
+        }
+    }
+
+    /** Returns a counter that changes with every connection event. */
+    int connectionVersion() {
+        return connectionVersion;
+    }
+
+    /** Returns whether each peer that the transport has reported is connected. */
+    Map<NodeId, Boolean> connections() {
+        return connections;
+    }
+
+    /** Returns the connected peers, sorted. Thread-safe. */
+    public List<NodeId> connectedPeers() {
+        return connections.entrySet().stream()
+                .filter(Map.Entry::getValue)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+}

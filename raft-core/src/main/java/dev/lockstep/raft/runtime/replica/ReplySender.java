@@ -1,0 +1,148 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ProposalReply.Outcome;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.runtime.request.ReplyCompletion.Reply;
+import dev.lockstep.raft.spi.EventLoop;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+
+/**
+ * Sends replies to requests that other replicas forwarded. A command without a session is never
+ * retried, so a reply that the transport rejects is kept and resent until the requester's timeout
+ * has passed. Confined to the core loop unless noted.
+ */
+final class ReplySender {
+    /** An upper bound on the size of a reply without its result. */
+    private static final int REPLY_OVERHEAD_BYTES = 4096;
+
+    private final CoreLoop host;
+    private final GroupTurn turn;
+    private final RaftOptions options;
+    private final LongSupplier term;
+    private final BiPredicate<ReplicaId, Message> network;
+
+    /** Replies that the transport rejected, oldest first. No queue is empty. */
+    private final Map<ReplicaId, ArrayDeque<Unsent>> unsent = new HashMap<>();
+
+    private long unsentBytes;
+    private boolean closed;
+
+    private record Unsent(Reply reply, long untilNanos) {
+        long bytes() {
+            return REPLY_OVERHEAD_BYTES + (long) reply.result().size();
+        }
+    }
+
+    /**
+     * Creates the sender for one replica.
+     *
+     * @param term supplies the current term; replies are dropped while it is 0
+     * @param network sends a message and returns whether the transport accepted it
+     */
+    ReplySender(
+            CoreLoop host,
+            GroupTurn turn,
+            RaftOptions options,
+            LongSupplier term,
+            BiPredicate<ReplicaId, Message> network) {
+        this.host = host;
+        this.turn = turn;
+        this.options = options;
+        this.term = term;
+        this.network = network;
+    }
+
+    /**
+     * Returns a completion, usable on any thread, that replies to the request with the given ID.
+     */
+    ReplyCompletion to(ReplicaId requester, long id) {
+        return new ReplyCompletion(id, reply -> turn.post(() -> send(requester, reply)));
+    }
+
+    private void send(ReplicaId to, Reply reply) {
+        boolean waits = unsent.containsKey(to) || !trySend(to, reply);
+        if (waits && !closed && unsentBytes <= options.maxPendingBytes()) {
+            Unsent kept =
+                    new Unsent(
+                            limitSize(reply),
+                            host.clock().nanoTime() + options.proposalTimeout().toNanos());
+            boolean isFirst = unsent.isEmpty();
+            unsent.computeIfAbsent(to, other -> new ArrayDeque<>()).addLast(kept);
+            unsentBytes += kept.bytes();
+            if (isFirst) {
+                scheduleResend(); // must follow the insert: the delay depends on the recipients
+            }
+        }
+    }
+
+    private boolean trySend(ReplicaId to, Reply reply) {
+        return term.getAsLong() == 0 || network.test(to, reply.in(term.getAsLong()));
+    }
+
+    /** Replaces a reply that exceeds the transport's limit and could never be sent. */
+    private Reply limitSize(Reply reply) {
+        long limit = host.maxMessageBytes() - REPLY_OVERHEAD_BYTES;
+        if (reply.result().size() <= limit) {
+            return reply;
+        }
+        return new Reply(
+                reply.id(),
+                Outcome.UNKNOWN,
+                reply.index(),
+                Payload.of(
+                        "the command has taken effect, but its result of "
+                                + reply.result().size()
+                                + " bytes is too large to be sent to another host: the "
+                                + "transport's limit is "
+                                + limit));
+    }
+
+    private void scheduleResend() {
+        Duration pause =
+                hasPending() ? options.heartbeatInterval().dividedBy(2) : options.electionTimeout();
+        EventLoop.Cancellation unused =
+                turn.at(host.clock().nanoTime() + pause.toNanos(), this::resend);
+    }
+
+    private void resend() {
+        long now = host.clock().nanoTime();
+        unsent.entrySet().removeIf(each -> trySendAll(each.getKey(), each.getValue(), now));
+        if (!unsent.isEmpty()) {
+            scheduleResend();
+        }
+    }
+
+    private boolean trySendAll(ReplicaId to, ArrayDeque<Unsent> waiting, long nowNanos) {
+        for (Unsent next = waiting.peek(); next != null; next = waiting.peek()) {
+            if (next.untilNanos() - nowNanos > 0 && !trySend(to, next.reply())) {
+                return false;
+            }
+            waiting.remove();
+            unsentBytes -= next.bytes();
+        }
+        return true;
+    }
+
+    /** Returns whether a reply is queued for a connected peer. */
+    boolean hasPending() {
+        Map<NodeId, Boolean> connections = host.replicas().connections();
+        return unsent.keySet().stream()
+                .anyMatch(to -> connections.getOrDefault(to.node(), Boolean.FALSE));
+    }
+
+    /** Drops the queued replies. Later replies are sent without retries. */
+    void close() {
+        closed = true;
+        unsent.clear();
+    }
+}

@@ -1,0 +1,298 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.applied.SessionChange;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionExpired;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.runtime.request.ClientFuture;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The client side of a session (§6.3). Numbers commands, reports which results may be discarded,
+ * and sends keep-alives while idle. Thread-safe.
+ */
+public final class SessionHandle {
+    /** The number of keep-alive intervals per session timeout. */
+    private static final int USES_PER_TIMEOUT = 4;
+
+    private static final long MIN_BACKOFF_NANOS = 1_000_000;
+
+    private final GroupHandle group;
+    private final SessionId id;
+
+    /**
+     * The sequence numbers in flight. This and the following fields are guarded by {@code this}.
+     */
+    private final TreeSet<Long> unanswered = new TreeSet<>();
+
+    private long lastSequence;
+    private boolean used = true;
+    private @Nullable NotDone rejection;
+    private boolean closing;
+
+    private SessionHandle(GroupHandle group, SessionId id) {
+        this.group = group;
+        this.id = id;
+    }
+
+    static <S> CompletableFuture<S> open(GroupHandle group, Function<SessionHandle, S> mapper) {
+        ClientFuture<Payload> request = group.proposalFuture((at, index) -> index);
+        CompletableFuture<S> opened = request.future().newIncompleteFuture();
+        // Nonces must differ between clients, as request IDs do.
+        long nonce = group.nextId();
+        whenEnded(
+                request,
+                (index, cause) -> {
+                    if (cause != null) {
+                        opened.completeExceptionally(cause);
+                    } else {
+                        SessionHandle session =
+                                new SessionHandle(group, new SessionId(index.asLong(), nonce));
+                        session.keepAliveLater();
+                        if (!opened.complete(mapper.apply(session))) {
+                            session.close(); // the caller gave up, so it has no owner
+                        }
+                    }
+                });
+        SessionChange open =
+                new SessionChange.Open(
+                        nonce,
+                        group.options().maxSessions(),
+                        group.options().maxSessionAnswers(),
+                        group.options().sessionTimeout().toMillis());
+        group.proposeInSession(EntryKind.SESSION, open.encode(), group.completionOf(request));
+        return opened;
+    }
+
+    private static void whenEnded(
+            ClientFuture<Payload> request, BiConsumer<Payload, @Nullable Throwable> then) {
+        CompletableFuture<Payload> unused = request.future().whenComplete(then);
+    }
+
+    public SessionId id() {
+        return id;
+    }
+
+    public CompletableFuture<Payload> propose(Payload command) {
+        ClientFuture<Payload> future = group.proposalFuture((index, answer) -> answer);
+        Completion completion = group.completionOf(future);
+        SessionCommand numbered;
+        synchronized (this) {
+            NotDone refusal = refusal();
+            if (refusal != null) {
+                return CompletableFuture.failedFuture(refusal);
+            }
+            long sequence = ++lastSequence;
+            unanswered.add(sequence);
+            numbered = new SessionCommand(id, sequence, unanswered.first(), command);
+        }
+        try {
+            group.proposeOnce(numbered, new Numbered(completion, numbered.sequence()));
+        } catch (Throwable e) {
+            ended(numbered.sequence(), false, false); // no completion will release it
+            throw e;
+        }
+        return future.future();
+    }
+
+    private @Nullable NotDone refusal() {
+        if (rejection != null) {
+            return rejection;
+        }
+        int limit = group.options().maxSessionAnswers();
+        if (!unanswered.isEmpty() && lastSequence + 1 - unanswered.first() >= limit) {
+            return new NotDone(
+                    NotDone.Reason.SESSION_FULL,
+                    "session "
+                            + id
+                            + " is waiting for the result of command "
+                            + unanswered.first()
+                            + " and has since proposed up to "
+                            + lastSequence
+                            + " (maxSessionAnswers is "
+                            + limit
+                            + "); nothing was done, try again when that command has completed");
+        }
+        return null;
+    }
+
+    /** Releases a command's sequence number, and then passes on its outcome. */
+    private final class Numbered implements Completion {
+        private final Completion next;
+        private final long sequence;
+
+        Numbered(Completion next, long sequence) {
+            this.next = next;
+            this.sequence = sequence;
+        }
+
+        @Override
+        public void routed(PendingCall.Route route) {
+            next.routed(route);
+        }
+
+        @Override
+        public void done(long index, Payload result) {
+            ended(sequence, true, false);
+            next.done(index, result);
+        }
+
+        @Override
+        public void notDone(NotDone cause) {
+            ended(sequence, false, cause.reason() == NotDone.Reason.SESSION_EXPIRED);
+            next.notDone(cause);
+        }
+
+        @Override
+        public void unknown(OutcomeUnknown cause) {
+            ended(sequence, false, cause instanceof SessionExpired);
+            next.unknown(cause);
+        }
+    }
+
+    private void ended(long sequence, boolean done, boolean expired) {
+        boolean last;
+        synchronized (this) {
+            if (!unanswered.remove(sequence)) {
+                return; // more than one attempt got a result
+            }
+            used |= done;
+            if (expired && rejection == null) {
+                rejection = expired();
+            }
+            last = closing && unanswered.isEmpty();
+        }
+        if (last) {
+            proposeClose();
+        }
+    }
+
+    private NotDone expired() {
+        return new NotDone(
+                NotDone.Reason.SESSION_EXPIRED,
+                "session " + id + " has expired; nothing was done. Open another one");
+    }
+
+    // ---- keep alive ----
+
+    private void keepAliveLater() {
+        group.coreLoop().after(keepAliveIntervalNanos(), this::keepAlive);
+    }
+
+    private void keepAlive() {
+        boolean idle;
+        synchronized (this) {
+            if (rejection != null || group.lifecycle().rejection() != null) {
+                return;
+            }
+            idle = !used;
+            used = false;
+        }
+        keepAliveLater();
+        if (idle) {
+            sendKeepAlive(keepAliveIntervalNanos());
+        }
+    }
+
+    private long keepAliveIntervalNanos() {
+        return group.options().sessionTimeout().toNanos() / USES_PER_TIMEOUT;
+    }
+
+    private void sendKeepAlive(long timeoutNanos) {
+        proposeWithRetry(
+                () -> new SessionChange.KeepAlive(id, lowestUnanswered()),
+                timeoutNanos,
+                this::keptAlive);
+    }
+
+    /**
+     * Proposes a session change, retrying on overload. A busy group must neither expire its idle
+     * sessions nor keep closed ones.
+     *
+     * @param timeoutNanos how long to retry
+     * @param then receives the final failure, or null on success
+     */
+    private void proposeWithRetry(
+            Supplier<SessionChange> change, long timeoutNanos, Consumer<@Nullable Throwable> then) {
+        ClientFuture<Payload> answer = group.proposalFuture((index, done) -> done);
+        whenEnded(
+                answer,
+                (done, cause) -> {
+                    long pause =
+                            cause instanceof Overloaded full ? pauseNanos(full) : Long.MAX_VALUE;
+                    if (pause <= timeoutNanos) {
+                        group.coreLoop()
+                                .after(
+                                        pause,
+                                        () -> proposeWithRetry(change, timeoutNanos - pause, then));
+                    } else {
+                        then.accept(cause);
+                    }
+                });
+        group.proposeInSession(
+                EntryKind.SESSION, change.get().encode(), group.completionOf(answer));
+    }
+
+    private synchronized long lowestUnanswered() {
+        return unanswered.isEmpty() ? lastSequence + 1 : unanswered.first();
+    }
+
+    private static long pauseNanos(Overloaded full) {
+        return Math.max(full.retryAfter().toNanos(), MIN_BACKOFF_NANOS);
+    }
+
+    /**
+     * Records an expiry. Other failures are ignored, because another keep-alive follows in time.
+     */
+    private synchronized void keptAlive(@Nullable Throwable cause) {
+        boolean expired =
+                cause instanceof SessionExpired
+                        || cause instanceof NotDone notDone
+                                && notDone.reason() == NotDone.Reason.SESSION_EXPIRED;
+        if (expired && rejection == null) {
+            rejection = expired();
+        }
+    }
+
+    // ---- closing ----
+
+    /** Rejects new commands, and closes the session once those in flight have completed. */
+    public void close() {
+        boolean now;
+        synchronized (this) {
+            if (closing) {
+                return;
+            }
+            closing = true;
+            rejection =
+                    new NotDone(
+                            NotDone.Reason.CLOSED,
+                            "session " + id + " was closed by its client; nothing was done");
+            now = unanswered.isEmpty();
+        }
+        if (now) {
+            proposeClose();
+        }
+    }
+
+    /** If this fails, the session expires, because keep-alives have stopped. */
+    private void proposeClose() {
+        proposeWithRetry(
+                () -> new SessionChange.Close(id),
+                group.options().sessionTimeout().toNanos(),
+                cause -> {});
+    }
+}

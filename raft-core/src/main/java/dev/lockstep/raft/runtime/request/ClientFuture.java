@@ -1,0 +1,39 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.Payload;
+import java.util.concurrent.CompletableFuture;
+
+/** A client's future, with the function that converts a result and its index into its value. */
+public final class ClientFuture<T> {
+    private final PendingCall<T> call;
+    private final Mapper<T> mapper;
+
+    /** Converts a result and its log index into the value that the client receives. */
+    @FunctionalInterface
+    public interface Mapper<T> {
+        T of(long index, Payload answer);
+    }
+
+    public ClientFuture(PendingCall<T> call, Mapper<T> mapper) {
+        this.call = call;
+        this.mapper = mapper;
+    }
+
+    PendingCall<T> call() {
+        return call;
+    }
+
+    public CompletableFuture<T> future() {
+        return call.future();
+    }
+
+    /** Returns whether this call completed the future. */
+    boolean complete(long index, Payload answer) {
+        return future().complete(mapper.of(index, answer));
+    }
+
+    /** Returns whether this call completed the future. */
+    boolean fail(RuntimeException cause) {
+        return future().completeExceptionally(cause);
+    }
+}

@@ -1,0 +1,25 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+
+/**
+ * Receives a proposal's outcome on behalf of a local future or the replica that forwarded it. The
+ * first outcome wins.
+ */
+public interface Completion {
+    /** Reports that the command was applied. Called on an apply thread or the completion loop. */
+    void done(long index, Payload result);
+
+    /** Reports that the command has not taken effect and never will. */
+    void notDone(NotDone cause);
+
+    void unknown(OutcomeUnknown cause);
+
+    /** Reports a retry after an attempt that may have taken effect. Called before the outcome. */
+    default void retried() {}
+
+    /** Reports which host threads the proposal needs from now on. */
+    default void routed(PendingCall.Route route) {}
+}

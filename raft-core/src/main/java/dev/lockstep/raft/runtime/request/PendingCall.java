@@ -1,0 +1,193 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks which host threads a client's call still needs, so that none of them blocks on its result.
+ *
+ * <p>The threads are not known when the call is made. A proposal completes on the apply thread if
+ * this replica appends it, and on the completion loop if it is forwarded or fails. The runtime
+ * therefore reports each {@link Route} as the call takes it. Thread-safe.
+ */
+public final class PendingCall<T> implements GuardedFuture.Source {
+    private static final Logger LOG = LoggerFactory.getLogger(PendingCall.class);
+
+    /** The threads that must still run for the call to succeed. */
+    public enum Route {
+        CORE(true, false, false),
+        CORE_APPLY(true, true, false),
+        CORE_COMPLETION(true, false, true),
+        CORE_APPLY_COMPLETION(true, true, true),
+        APPLY(false, true, false),
+        COMPLETION(false, false, true);
+
+        private final boolean core;
+        private final boolean apply;
+        private final boolean end;
+
+        Route(boolean core, boolean apply, boolean end) {
+            this.core = core;
+            this.apply = apply;
+            this.end = end;
+        }
+    }
+
+    /** The threads and state of the group that a call is made to. */
+    public interface Group {
+        Callbacks callbacks();
+
+        CoreScheduler coreLoop();
+
+        /** Returns whether the caller is a task of the group's apply queue. */
+        boolean inApplyQueue();
+
+        GroupId group();
+
+        GroupView view();
+
+        GroupLogger log();
+    }
+
+    private final CompletableFuture<T> future = new GuardedFuture<>(this);
+    private final Callbacks callbacks;
+    private final @Nullable CoreScheduler core;
+    private final @Nullable Group group;
+    private volatile Route route;
+    private volatile boolean needsQuorum;
+
+    /** Overrides the route: a proposal that has timed out may still advance in the log. */
+    private volatile boolean queuedOnCompletionLoop;
+
+    /** Completes the future. Set once the call needs no host thread. */
+    private volatile @Nullable Runnable delivery;
+
+    /** Creates a call to a group. */
+    public PendingCall(Group group, Route route) {
+        this.callbacks = group.callbacks();
+        this.core = group.coreLoop();
+        this.group = group;
+        this.route = route;
+    }
+
+    /**
+     * Creates a call to the host, which needs the completion loop and the given core loop, if any.
+     */
+    public PendingCall(Callbacks callbacks, @Nullable CoreScheduler core) {
+        this.callbacks = callbacks;
+        this.core = core;
+        this.group = null;
+        this.route = Route.CORE_COMPLETION;
+    }
+
+    public CompletableFuture<T> future() {
+        return future;
+    }
+
+    public void routed(Route next) {
+        route = next;
+    }
+
+    /** Records that the call cannot succeed without a response from a majority. */
+    public void needsQuorum() {
+        needsQuorum = true;
+    }
+
+    /** Delivers the result from any thread. The completion must be idempotent. */
+    public void deliver(Runnable completion) {
+        queuedOnCompletionLoop = true;
+        callbacks.completionLoop().execute(() -> deliverFromLoop(completion));
+    }
+
+    /** Delivers the result from the apply thread or the completion loop. */
+    void deliverFromLoop(Runnable completion) {
+        if (delivery == null) {
+            delivery = completion;
+        }
+        callbacks.fromLoop(completion);
+    }
+
+    /** Returns whether any route could need the current thread. */
+    boolean mayNeedCurrentThread() {
+        return callbacks.inCompletionLoop()
+                || callbacks.inApplicationExecutor()
+                || inCoreLoop()
+                || inApplyQueue()
+                || inTransportLoop();
+    }
+
+    /**
+     * Completes the future here if its result is queued on the executor that runs the caller. That
+     * executor may have no other free thread, and offers no way to find out.
+     */
+    void helpDeliver() {
+        Runnable queued = delivery;
+        if (queued != null && callbacks.inApplicationExecutor()) {
+            queued.run();
+        }
+    }
+
+    /** Logs and returns the error if the call needs the current thread; otherwise returns null. */
+    @Nullable IllegalStateException deadlock() {
+        Route left = queuedOnCompletionLoop ? Route.COMPLETION : route;
+        boolean needed =
+                (left.core && (inCoreLoop() || (inTransportLoop() && needsPeers())))
+                        || (left.apply && inApplyQueue())
+                        || (left.end && callbacks.inCompletionLoop());
+        if (!needed || delivery != null || future.isDone()) {
+            return null;
+        }
+        IllegalStateException error =
+                new IllegalStateException(
+                        "thread "
+                                + Thread.currentThread().getName()
+                                + " cannot wait for this future, because the future needs that thread to"
+                                + " complete. The call was not cancelled and may still take effect."
+                                + " Chain it with thenCompose, or pass a thread pool to"
+                                + " RaftHost.Builder.callbacks(...) so that callbacks may block."
+                                + " Listeners and state machines must wait on another thread");
+        // An exception in a callback often ends up in a future that is never read.
+        if (group == null) {
+            LOG.warn("Refused a wait that would deadlock", error);
+        } else {
+            group.log().warn(LOG, "{}: refused a wait that would deadlock", group.group(), error);
+        }
+        return error;
+    }
+
+    /** Returns why the group has no leader, or null if it has one or the cause is unknown. */
+    @Nullable String noLeaderCause() {
+        return group == null || future.isDone() ? null : group.view().noLeaderCause();
+    }
+
+    private boolean inCoreLoop() {
+        return core != null && core.inLoop();
+    }
+
+    private boolean inApplyQueue() {
+        return group != null && group.inApplyQueue();
+    }
+
+    private boolean inTransportLoop() {
+        return needsQuorum && core != null && core.inTransportLoop();
+    }
+
+    private boolean needsPeers() {
+        if (group == null) {
+            return false;
+        }
+        Configuration members = group.view().configuration();
+        return members != null
+                && (members.membership().voters().size() > 1
+                        || group.view().roleView().role() != Role.LEADER);
+    }
+}

@@ -1,0 +1,126 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read in flight. Several threads may complete it; the first wins. Its bytes stay counted until
+ * it has both completed and left the apply queue, so that expired reads cannot pile up while a
+ * state machine is stuck.
+ */
+public final class PendingRead {
+    /** The query, or null for a barrier that only waits for the state machine. */
+    public final @Nullable Payload query;
+
+    final long begunNanos;
+    final long deadlineNanos;
+
+    /** The lease to recheck before delivering the result, or null. */
+    private @Nullable LeaseCheck check;
+
+    private boolean isConfirmed;
+
+    private final ClientFuture<?> answer;
+    private final PendingBytes pendingBytes;
+    private final AtomicBoolean ended = new AtomicBoolean();
+
+    /** A reference count: one until completion, plus one for each queued query task. */
+    private final AtomicInteger holders = new AtomicInteger(1);
+
+    /** Creates a read. The caller adds its weight to {@code pendingBytes}; the read releases it. */
+    public PendingRead(
+            @Nullable Payload question,
+            long begunNanos,
+            long deadlineNanos,
+            ClientFuture<?> answer,
+            PendingBytes pendingBytes) {
+        this.query = question;
+        this.begunNanos = begunNanos;
+        this.deadlineNanos = deadlineNanos;
+        this.answer = answer;
+        this.pendingBytes = pendingBytes;
+    }
+
+    /** Records that the leader has confirmed a read index. Called on the core loop. */
+    public void confirmed(@Nullable LeaseCheck checkedAgain) {
+        isConfirmed = true;
+        check = checkedAgain;
+    }
+
+    /** Starts an attempt, discarding any earlier confirmation. Called on the core loop. */
+    void startAttempt() {
+        routed(PendingCall.Route.CORE_APPLY);
+        isConfirmed = false;
+        check = null;
+    }
+
+    public void routed(PendingCall.Route route) {
+        answer.call().routed(route);
+    }
+
+    public @Nullable LeaseCheck leaseCheck() {
+        return check;
+    }
+
+    boolean isConfirmed() {
+        return isConfirmed;
+    }
+
+    public long weightBytes() {
+        return (long) Entry.OVERHEAD_BYTES + (query == null ? 0 : query.size());
+    }
+
+    public boolean isDone() {
+        return ended.get();
+    }
+
+    /**
+     * Retains the read for a query task. If this succeeds, {@link #release} must follow.
+     *
+     * @return false if the read has already completed
+     */
+    public boolean retain() {
+        int before = holders.get();
+        while (!isDone() && before > 0) {
+            if (holders.compareAndSet(before, before + 1)) {
+                routed(PendingCall.Route.APPLY);
+                return true;
+            }
+            before = holders.get();
+        }
+        return false;
+    }
+
+    /** Releases one reference. */
+    public void release() {
+        if (holders.decrementAndGet() == 0) {
+            pendingBytes.add(-weightBytes());
+        }
+    }
+
+    /** Completes the read. Called on an apply thread or the completion loop. */
+    public void complete(long index, Payload result) {
+        if (end()) {
+            answer.call().deliverFromLoop(() -> answer.complete(index, result));
+        }
+    }
+
+    /** Fails the read. Thread-safe. */
+    public void fail(NotDone cause) {
+        if (end()) {
+            answer.call().deliver(() -> answer.fail(cause));
+        }
+    }
+
+    private boolean end() {
+        boolean first = ended.compareAndSet(false, true);
+        if (first) {
+            release();
+        }
+        return first;
+    }
+}

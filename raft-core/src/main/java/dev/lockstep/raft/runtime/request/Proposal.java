@@ -1,0 +1,93 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Payload;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A proposal in flight, and its node in the {@link ProposalList} list. Its mutable state is
+ * confined to the core loop.
+ */
+public final class Proposal {
+    /** Changes with each attempt, so that a late reply cannot match a later attempt. */
+    long id;
+
+    /** The IDs of earlier attempts that may still get a reply, or null. */
+    private @Nullable List<Long> earlierIds;
+
+    public final EntryKind kind;
+
+    /** Cleared once it is no longer needed. */
+    private Payload payload;
+
+    private final int weightBytes;
+    public final Completion completion;
+    final long deadlineNanos;
+
+    /** Whether it may have been forwarded or appended. If so, a timeout has an unknown outcome. */
+    boolean exposed;
+
+    /** Whether a session deduplicates it, so that it can safely be appended again. */
+    final boolean retryable;
+
+    /** Whether an earlier attempt has an unknown outcome. If so, it cannot fail as not done. */
+    boolean retried;
+
+    boolean finished;
+
+    @Nullable Proposal older;
+    @Nullable Proposal newer;
+
+    /** Creates a command without a session, which may be appended only once. */
+    public Proposal(long id, Payload payload, Completion completion, long deadlineNanos) {
+        this(id, EntryKind.COMMAND, payload, completion, deadlineNanos);
+    }
+
+    public Proposal(
+            long id, EntryKind kind, Payload payload, Completion completion, long deadlineNanos) {
+        this.id = id;
+        this.kind = kind;
+        this.retryable = kind != EntryKind.COMMAND;
+        this.payload = payload;
+        this.weightBytes = Entry.OVERHEAD_BYTES + payload.size();
+        this.completion = completion;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    /** Starts another attempt while the outcome of the current one is unknown. */
+    void nextId(long next) {
+        if (earlierIds == null) {
+            earlierIds = new ArrayList<>(1);
+        }
+        earlierIds.add(id);
+        id = next;
+    }
+
+    List<Long> earlierIds() {
+        return earlierIds == null ? List.of() : earlierIds;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    public boolean isFinished() {
+        return finished;
+    }
+
+    public int weightBytes() {
+        return weightBytes;
+    }
+
+    public Payload payload() {
+        return payload;
+    }
+
+    /** Frees the payload of a proposal that is still referenced but will not be offered again. */
+    void forgetPayload() {
+        payload = Payload.EMPTY;
+    }
+}

@@ -1,0 +1,496 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a replica's proposals from submission to completion. Confined to the core loop. Each
+ * proposal is in one state:
+ *
+ * <pre>
+ *   waiting ----> offered to the core ----> admitted (on the leader) ----> applying ----> done
+ *      ^                 |    |
+ *      |   no leader     |    +-----------> forwarded to the leader ----> done, not done, unknown
+ *      +-----------------+
+ * </pre>
+ *
+ * <p>A proposal that times out before it may have been forwarded or appended fails as not done.
+ * After that point, a timeout or a change of leader makes its outcome unknown.
+ *
+ * <p>A session's proposal is instead retried until its deadline, including when the leader does not
+ * reply in time. The first result completes it; the session gives every attempt the same result.
+ */
+public final class Proposals {
+    private final Duration backoff;
+    private final Supplier<Duration> retryHint;
+    private final PendingBytes pendingBytes;
+    private final LongSupplier ids;
+    private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(1);
+
+    /**
+     * Proposals rejected for overload or a full disk that cannot fail as not done, because an
+     * earlier attempt may have taken effect. They back off before the next attempt.
+     */
+    private final ArrayDeque<Proposal> postponed = new ArrayDeque<>(1);
+
+    private long refusedBytes;
+
+    /** When the postponed proposals are retried. Valid only while there are some. */
+    private long resumeNanos;
+
+    private final ArrayDeque<Proposal> offered = new ArrayDeque<>(1);
+    private final ArrayDeque<Admitted> admitted = new ArrayDeque<>(1);
+    private final ForwardedProposals forwarded;
+    private final ProposalList unfinished = new ProposalList();
+
+    private record Admitted(LogPosition at, Proposal proposal) {}
+
+    /**
+     * Creates the tracker for one replica.
+     *
+     * @param backoff the backoff for postponed proposals
+     * @param timeout the initial timeout for a leader's reply
+     * @param retryHint supplies the delay to suggest to rejected clients
+     * @param pendingBytes already includes each local proposal, and is reduced on completion
+     * @param ids supplies the ID for each retry
+     */
+    public Proposals(
+            Duration backoff,
+            Duration timeout,
+            Supplier<Duration> retryHint,
+            PendingBytes pendingBytes,
+            LongSupplier ids) {
+        this.backoff = backoff;
+        this.forwarded = new ForwardedProposals(timeout);
+        this.retryHint = retryHint;
+        this.ids = ids;
+        this.pendingBytes = pendingBytes;
+    }
+
+    /** Queues a local proposal. */
+    public void add(Proposal proposal) {
+        unfinished.add(proposal);
+        waiting.addLast(proposal);
+    }
+
+    /** Offers all waiting proposals to the core, whose effects answer them in the same order. */
+    public void offerAll(Consumer<Proposal> core) {
+        for (Proposal proposal = waiting.pollFirst();
+                proposal != null;
+                proposal = waiting.pollFirst()) {
+            if (!proposal.finished) {
+                offered.addLast(proposal);
+                core.accept(proposal);
+            }
+        }
+    }
+
+    /** Returns the number of incomplete local proposals. */
+    public int unfinished() {
+        return unfinished.size();
+    }
+
+    /** Returns whether a local proposal has been forwarded or appended, or is being applied. */
+    public boolean hasInFlight() {
+        return unfinished.size() > waiting.size() + postponed.size();
+    }
+
+    /**
+     * Returns whether an incomplete local or forwarded proposal is in the log, waiting to be
+     * applied.
+     */
+    public boolean hasAdmitted() {
+        return admitted.stream().anyMatch(each -> !each.proposal().finished);
+    }
+
+    public boolean isWaiting() {
+        return !waiting.isEmpty();
+    }
+
+    /** Returns the total bytes of the proposals that failed for overload or a full disk. */
+    public long refusedBytes() {
+        return refusedBytes;
+    }
+
+    /** Returns when the postponed proposals are retried, or {@code Long.MAX_VALUE}. */
+    public long resumeNanos() {
+        return postponed.isEmpty() ? Long.MAX_VALUE : resumeNanos;
+    }
+
+    /** Requeues the postponed proposals if their backoff has elapsed. */
+    public void resume(long nowNanos) {
+        if (resumeNanos() <= nowNanos) {
+            waiting.addAll(postponed);
+            postponed.clear();
+        }
+    }
+
+    public void admitted(LogPosition at) {
+        Proposal proposal = offered.removeFirst();
+        proposal.exposed = true;
+        if (!proposal.retryable) {
+            proposal.forgetPayload(); // the log has it now
+        }
+        proposal.completion.routed(PendingCall.Route.CORE_APPLY);
+        admitted.addLast(new Admitted(at, proposal));
+    }
+
+    /** Tracks a proposal forwarded by another replica, which enforces the deadline. */
+    public void admittedFor(Completion completion, LogPosition at) {
+        admitted.addLast(
+                new Admitted(at, new Proposal(0, Payload.EMPTY, completion, Long.MAX_VALUE)));
+    }
+
+    public void refused(Effect.Refused.Reason reason, long nowNanos) {
+        Proposal proposal = offered.removeFirst();
+        switch (reason) {
+            case NO_LEADER -> waiting.addLast(proposal);
+            case OVERLOADED -> rejectOrPostpone(proposal, overloaded(), nowNanos);
+            case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
+        }
+    }
+
+    public static NotDone diskFull() {
+        return new NotDone(
+                NotDone.Reason.DISK_FULL,
+                "the leader's disk is full, and no voter with free space has taken "
+                        + "over yet; nothing was done. Free space on that disk. It is safe to "
+                        + "retry");
+    }
+
+    public Overloaded overloaded() {
+        return overloaded(Duration.ZERO);
+    }
+
+    /** Returns the leader's retry hint, or zero if the reply has none. */
+    public static Duration hintOf(ProposalReply reply) {
+        boolean isThere = reply.result().size() == Long.BYTES;
+        return Duration.ofMillis(isThere ? Math.max(0, reply.result().asLong()) : 0);
+    }
+
+    /**
+     * Uses the longer of the leader's and this host's hints, since either may be the bottleneck.
+     */
+    private Overloaded overloaded(Duration leadersHint) {
+        Duration own = retryHint.get();
+        Duration retryAfter = own.compareTo(leadersHint) < 0 ? leadersHint : own;
+        return new Overloaded(
+                "the leader has too many uncommitted or unapplied entries, or its log"
+                        + " is at its size limit and waiting for snapshots; nothing was done, "
+                        + "try again after "
+                        + retryAfter,
+                retryAfter);
+    }
+
+    /** Records that the next offered proposal was forwarded, or requeues it if it was not sent. */
+    public void forwarded(ReplicaId leader, boolean sent, long nowNanos) {
+        Proposal proposal = offered.removeFirst();
+        if (proposal.finished) {
+            return; // completed by the reply to an earlier attempt
+        }
+        if (sent) {
+            proposal.exposed = true;
+            proposal.completion.routed(PendingCall.Route.CORE_COMPLETION);
+            forwarded.add(leader, proposal, nowNanos);
+        } else {
+            waiting.addLast(proposal);
+        }
+    }
+
+    /**
+     * Handles the reply to a forwarded proposal. Ignores a late reply or one from the wrong
+     * replica.
+     *
+     * @return whether the proposal was queued for a retry
+     */
+    public boolean replied(
+            ReplicaId from, ProposalReply reply, Consumer<Runnable> completionLoop, long nowNanos) {
+        Proposal proposal = forwarded.answered(from, reply.id());
+        if (proposal == null) {
+            Proposal tried = forwarded.triedAs(reply.id());
+            if (tried != null && reply.outcome() == ProposalReply.Outcome.DONE) {
+                done(tried, reply, completionLoop);
+                waiting.remove(tried);
+                postponed.remove(tried);
+            }
+            return false;
+        }
+        switch (reply.outcome()) {
+            case DONE -> done(proposal, reply, completionLoop);
+            case NOT_LEADER -> {
+                // This attempt was sent once, and its recipient appended nothing.
+                retryAfterNotDone(proposal);
+            }
+            case OVERLOADED -> rejectOrPostpone(proposal, overloaded(hintOf(reply)), nowNanos);
+            case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
+            case NOT_DONE ->
+                    notDone(
+                            proposal,
+                            new NotDone(NotDone.Reason.REFUSED, reply.result().asString()));
+            case UNKNOWN -> {
+                OutcomeUnknown cause = new OutcomeUnknown(reply.result().asString());
+                if (reply.index() > 0) {
+                    finish(proposal, cause); // a retry would get the same reply
+                } else {
+                    unknown(proposal, cause);
+                }
+            }
+        }
+        return waiting.peekLast() == proposal;
+    }
+
+    private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> completionLoop) {
+        end(proposal);
+        proposal.completion.routed(PendingCall.Route.COMPLETION);
+        completionLoop.accept(() -> proposal.completion.done(reply.index(), reply.result()));
+    }
+
+    /** Handles overdue replies. Retries session proposals, and fails the others as unknown. */
+    public void expireReplies(long nowNanos) {
+        forwarded.removeOverdue(
+                nowNanos,
+                sent ->
+                        unknown(
+                                sent.proposal(),
+                                new OutcomeUnknown(
+                                        "the command was sent to "
+                                                + sent.leader()
+                                                + ", which lost leadership or contact and has not "
+                                                + "replied; it may still take effect")));
+    }
+
+    /** Returns the earliest reply deadline, or {@code Long.MAX_VALUE}. */
+    public long replyDeadlineNanos() {
+        return forwarded.replyDeadlineNanos();
+    }
+
+    /**
+     * Returns the proposal waiting for each committed entry, or null where there is none. Terms are
+     * compared because one message can depose a leader and commit other entries at the same
+     * indexes.
+     */
+    public @Nullable Proposal[] takeFor(List<Entry> entries) {
+        @Nullable Proposal[] found = new Proposal[entries.size()];
+        for (int i = 0; i < found.length && !admitted.isEmpty(); i++) {
+            Entry entry = entries.get(i);
+            if (admitted.peekFirst().at().index() == entry.index()) {
+                Admitted next = admitted.removeFirst();
+                if (next.at().term() == entry.term()) {
+                    found[i] = next.proposal();
+                    next.proposal().completion.routed(PendingCall.Route.APPLY);
+                } else {
+                    notDone(
+                            next.proposal(),
+                            new NotDone(
+                                    NotDone.Reason.OVERWRITTEN,
+                                    "the command was appended at "
+                                            + next.at()
+                                            + ", and the next leader committed another in its"
+                                            + " place; nothing was done"));
+                }
+            }
+        }
+        return found;
+    }
+
+    /** Removes proposals that the applier has completed. */
+    public void finished(@Nullable Proposal[] applied) {
+        for (Proposal proposal : applied) {
+            if (proposal != null) {
+                end(proposal);
+            }
+        }
+    }
+
+    /**
+     * Handles a snapshot that replaces the entries up to an index. Proposals in that range are
+     * never applied here, so their outcome is unknown. A session's proposal is retried and finds
+     * its result in the restored session.
+     */
+    public void coveredBySnapshot(long index) {
+        while (!admitted.isEmpty() && admitted.peekFirst().at().index() <= index) {
+            Admitted passed = admitted.removeFirst();
+            unknown(
+                    passed.proposal(),
+                    new OutcomeUnknown(
+                            "the command was appended at "
+                                    + passed.at()
+                                    + ", and this replica installed a snapshot that covers that"
+                                    + " index; it may have taken effect"));
+        }
+    }
+
+    /** Handles lost leadership. Proposals after the commit index may or may not be committed. */
+    public void leadershipLost(long commitIndex) {
+        while (!admitted.isEmpty() && admitted.peekLast().at().index() > commitIndex) {
+            Admitted lost = admitted.removeLast();
+            unknown(lost.proposal(), leadershipEnded(lost.at()));
+        }
+    }
+
+    private static OutcomeUnknown leadershipEnded(LogPosition at) {
+        return new OutcomeUnknown(
+                "the command was appended at "
+                        + at
+                        + ", but the leader lost leadership before it was known to be "
+                        + "committed; it may still take effect");
+    }
+
+    /**
+     * Handles a leader change. The former leader gets time to reply, because it may have
+     * transferred leadership while it was still applying committed entries.
+     */
+    public void leaderChanged(@Nullable ReplicaId leader, long term, long nowNanos) {
+        forwarded.leaderChanged(leader, term, nowNanos, this::retryAfterUnknown);
+    }
+
+    /** Returns the earliest proposal deadline, or {@code Long.MAX_VALUE}. */
+    public long deadlineNanos() {
+        Proposal oldest = unfinished.oldest();
+        return oldest == null ? Long.MAX_VALUE : oldest.deadlineNanos;
+    }
+
+    public void expire(long nowNanos, @Nullable String noLeaderCause) {
+        Proposal oldest = unfinished.oldest();
+        while (oldest != null && oldest.deadlineNanos <= nowNanos) {
+            if (oldest.exposed) {
+                forwarded.forget(oldest);
+                finish(
+                        oldest,
+                        new OutcomeUnknown(
+                                NoLeaderCause.append(
+                                        "no result before the deadline; the command may still take"
+                                                + " effect",
+                                        noLeaderCause)));
+            } else {
+                finish(
+                        oldest,
+                        new NotDone(
+                                NotDone.Reason.NO_LEADER,
+                                NoLeaderCause.append(
+                                        "no leader could be reached before the deadline; nothing was"
+                                                + " done",
+                                        noLeaderCause)));
+            }
+            oldest = unfinished.oldest();
+        }
+        waiting.removeIf(proposal -> proposal.finished);
+        postponed.removeIf(proposal -> proposal.finished);
+    }
+
+    /** Fails all proposals, because the replica has stopped. */
+    public void failAll(NotDone ifNotExposed) {
+        leadershipLost(-1);
+        forwarded.clear();
+        waiting.clear();
+        postponed.clear();
+        offered.forEach(proposal -> proposal.exposed = true); // a failed core may have appended it
+        offered.clear();
+        for (Proposal oldest = unfinished.oldest(); oldest != null; oldest = unfinished.oldest()) {
+            if (oldest.exposed) {
+                finish(
+                        oldest,
+                        new OutcomeUnknown(
+                                "this replica stopped before the outcome was known: "
+                                        + ifNotExposed.getMessage()));
+            } else {
+                finish(oldest, ifNotExposed);
+            }
+        }
+    }
+
+    /** Handles an attempt that had no effect. A session's proposal is retried; any other fails. */
+    private void notDone(Proposal proposal, NotDone cause) {
+        if (proposal.retried || proposal.retryable) {
+            retryAfterNotDone(proposal);
+        } else {
+            finish(proposal, cause);
+        }
+    }
+
+    /** Retries after an attempt that had no effect. */
+    private void retryAfterNotDone(Proposal proposal) {
+        proposal.exposed = proposal.retried;
+        requeue(proposal);
+    }
+
+    /** Fails the proposal, or postpones it if an earlier attempt may have taken effect. */
+    private void rejectOrPostpone(Proposal proposal, NotDone cause, long nowNanos) {
+        if (!proposal.retried) {
+            refusedBytes += proposal.finished ? 0 : proposal.weightBytes();
+            finish(proposal, cause);
+        } else if (!proposal.finished) {
+            if (postponed.isEmpty()) {
+                resumeNanos = nowNanos + backoff.toNanos();
+            }
+            proposal.id = ids.getAsLong();
+            postponed.addLast(proposal);
+        }
+    }
+
+    private void unknown(Proposal proposal, OutcomeUnknown cause) {
+        if (proposal.retryable) {
+            retryAfterUnknown(proposal);
+        } else {
+            finish(proposal, cause);
+        }
+    }
+
+    private void retryAfterUnknown(Proposal proposal) {
+        if (!proposal.finished) {
+            proposal.retried = true;
+            proposal.completion.retried();
+            forwarded.retry(proposal, ids.getAsLong());
+            waiting.addLast(proposal);
+        }
+    }
+
+    /**
+     * Uses a new ID, because a duplicate of the rejection could arrive after the retry is appended.
+     */
+    private void requeue(Proposal proposal) {
+        if (!proposal.finished) {
+            proposal.id = ids.getAsLong();
+            waiting.addLast(proposal);
+        }
+    }
+
+    private void finish(Proposal proposal, NotDone cause) {
+        if (!proposal.finished) {
+            end(proposal);
+            proposal.completion.notDone(cause);
+        }
+    }
+
+    private void finish(Proposal proposal, OutcomeUnknown cause) {
+        if (!proposal.finished) {
+            end(proposal);
+            proposal.completion.unknown(cause);
+        }
+    }
+
+    private void end(Proposal proposal) {
+        if (!proposal.earlierIds().isEmpty()) {
+            forwarded.forget(proposal);
+        }
+        if (unfinished.remove(proposal)) {
+            proposal.forgetPayload(); // the admitted or apply queue may keep it for long
+            pendingBytes.add(-proposal.weightBytes());
+        }
+    }
+}

@@ -1,0 +1,293 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a replica's pending reads. Confined to the core loop.
+ *
+ * <p>Reads that arrive between two drains share one read index request. An unanswered request is
+ * retried under a new ID. The first response to any attempt counts, because on a slow link the
+ * response to the latest attempt might never arrive in time.
+ *
+ * <p>The index and start time of the latest confirmed request are kept. Every write acknowledged
+ * before that time is at or below that index, so it serves any read whose staleness bound reaches
+ * back that far.
+ */
+public final class Reads {
+    private final TreeMap<Long, Request> requests = new TreeMap<>();
+
+    /** Reads by the index that must be submitted to the applier before they run. */
+    private final TreeMap<Long, List<PendingRead>> ready = new TreeMap<>();
+
+    /**
+     * Reads on the apply queue, oldest first. They must time out even if the state machine is
+     * stuck.
+     */
+    private final ArrayDeque<PendingRead> running = new ArrayDeque<>(1);
+
+    private List<PendingRead> fresh = new ArrayList<>();
+    private List<PendingRead> freshByLease = new ArrayList<>();
+    private long lastId;
+
+    /** The index of the latest confirmed request, or -1. */
+    private long confirmedIndex = -1;
+
+    /** When that request was made. */
+    private long confirmedNanos;
+
+    /** A lower bound on the deadlines of all pending reads. */
+    private long deadlineNanos = Long.MAX_VALUE;
+
+    /**
+     * Creates the tracker for one replica.
+     *
+     * @param firstId a random value, so that a response to an earlier process cannot confirm a read
+     *     of this one
+     */
+    public Reads(long firstId) {
+        lastId = firstId;
+    }
+
+    private static final class Request {
+        final long sinceNanos;
+        final boolean byLease;
+        final List<PendingRead> reads;
+
+        /** Whether its reads have been queued for a later request. */
+        boolean retried;
+
+        Request(long sinceNanos, boolean byLease, List<PendingRead> reads) {
+            this.sinceNanos = sinceNanos;
+            this.byLease = byLease;
+            this.reads = reads;
+        }
+    }
+
+    /** Adds a read of any level except {@link ReadLevel#LOCAL}. */
+    public void add(PendingRead read, ReadLevel level) {
+        read.startAttempt(); // a read is added again if its lease expired
+        deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);
+        if (level instanceof ReadLevel.Sequential sequential) {
+            readyAt(sequential.atLeastIndex()).add(read);
+        } else if (level instanceof ReadLevel.BoundedStaleness stale
+                && confirmedIndex >= 0
+                && read.begunNanos - confirmedNanos <= stale.bound().toNanos()) {
+            readyAt(confirmedIndex).add(read);
+        } else if (level instanceof ReadLevel.Lease) {
+            freshByLease.add(read);
+        } else {
+            fresh.add(read);
+        }
+    }
+
+    private List<PendingRead> readyAt(long index) {
+        return ready.computeIfAbsent(index, i -> new ArrayList<>());
+    }
+
+    public long deadlineNanos() {
+        return deadlineNanos;
+    }
+
+    public boolean hasFresh() {
+        return !fresh.isEmpty() || !freshByLease.isEmpty();
+    }
+
+    /** Returns whether any read still needs a read index. */
+    public boolean awaitsIndex() {
+        return hasFresh() || !requests.isEmpty();
+    }
+
+    public boolean isEmpty() {
+        return !awaitsIndex() && ready.isEmpty() && running.isEmpty();
+    }
+
+    /**
+     * Makes one request for the new reads that need a quorum, and one for those that allow a lease.
+     */
+    public void requestIndex(long nowNanos, Consumer<Event.Read> core) {
+        List<PendingRead> confirmed = fresh;
+        List<PendingRead> byLease = freshByLease;
+        fresh = new ArrayList<>();
+        freshByLease = new ArrayList<>();
+        requestIndex(new Request(nowNanos, false, confirmed), core);
+        requestIndex(new Request(nowNanos, true, byLease), core);
+    }
+
+    private void requestIndex(Request request, Consumer<Event.Read> core) {
+        request.reads.removeIf(PendingRead::isConfirmed);
+        if (!request.reads.isEmpty()) {
+            lastId++;
+            requests.put(lastId, request);
+            core.accept(new Event.Read(lastId, request.byLease));
+        }
+    }
+
+    /**
+     * Lets a request's reads run once {@code index} is applied.
+     *
+     * @param check supplies the lease check, if any, to run after each query
+     */
+    public void ready(long id, long index, Function<PendingRead, @Nullable LeaseCheck> check) {
+        Request answered = requests.remove(id);
+        if (answered != null) {
+            for (PendingRead read : answered.reads) {
+                if (!read.isConfirmed()) {
+                    read.confirmed(check.apply(read));
+                    readyAt(index).add(read);
+                }
+            }
+            requests.values().removeIf(Reads::isSettled);
+            // A lease depends on several clocks, and bounded-staleness reads must not.
+            boolean later = confirmedIndex < 0 || answered.sinceNanos - confirmedNanos > 0;
+            if (!answered.byLease && later) {
+                confirmedIndex = index;
+                confirmedNanos = answered.sinceNanos;
+            }
+        }
+    }
+
+    /** Queues the reads of a rejected request for a retry. */
+    public void refused(long id) {
+        Request refused = requests.remove(id);
+        if (refused != null && !refused.retried) {
+            requeue(refused);
+        }
+    }
+
+    /** Returns whether the request was retried and no read still needs its response. */
+    private static boolean isSettled(Request request) {
+        return request.retried
+                && request.reads.stream().allMatch(read -> read.isConfirmed() || read.isDone());
+    }
+
+    /** Retries the requests made up to the given time, since a message may have been lost. */
+    public void retry(long upToNanos) {
+        for (Request request : requests.values()) {
+            if (request.sinceNanos > upToNanos) {
+                return;
+            }
+            if (!request.retried) {
+                request.retried = true;
+                requeue(request);
+            }
+        }
+    }
+
+    /**
+     * Drops retried requests made up to the given time. Otherwise a read without a deadline would
+     * accumulate requests for as long as none is answered.
+     */
+    public void forget(long upToNanos) {
+        while (!requests.isEmpty() && isObsolete(requests.firstEntry().getValue(), upToNanos)) {
+            requests.pollFirstEntry();
+        }
+    }
+
+    private static boolean isObsolete(Request request, long upToNanos) {
+        return request.retried && request.sinceNanos <= upToNanos;
+    }
+
+    private void requeue(Request request) {
+        (request.byLease ? freshByLease : fresh).addAll(request.reads);
+    }
+
+    /**
+     * Submits the reads whose index is on the apply queue, so that they run after it is applied.
+     */
+    public void run(long submittedIndex, Consumer<PendingRead> reader) {
+        while (!ready.isEmpty() && ready.firstKey() <= submittedIndex) {
+            for (PendingRead read : ready.firstEntry().getValue()) {
+                running(read);
+                reader.accept(read);
+            }
+            ready.pollFirstEntry(); // removed last, so that a failed submission is retried
+        }
+    }
+
+    /** Tracks the deadline of a read on the apply queue. */
+    public void running(PendingRead read) {
+        while (!running.isEmpty() && running.peekFirst().isDone()) {
+            running.removeFirst();
+        }
+        running.addLast(read);
+        deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);
+    }
+
+    /** Fails the reads whose deadline has passed. */
+    public void expire(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
+        deadlineNanos = Long.MAX_VALUE;
+        expireWaiting(nowNanos, end);
+        running.removeIf(PendingRead::isDone);
+        expire(running, nowNanos, read -> end.accept(read, unanswered()));
+    }
+
+    private void expireWaiting(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
+        expire(fresh, nowNanos, read -> end.accept(read, unconfirmed()));
+        expire(freshByLease, nowNanos, read -> end.accept(read, unconfirmed()));
+        for (Request request : requests.values()) {
+            request.reads.removeIf(PendingRead::isConfirmed);
+            expire(request.reads, nowNanos, read -> end.accept(read, unconfirmed()));
+        }
+        requests.values().removeIf(request -> request.reads.isEmpty());
+        for (Map.Entry<Long, List<PendingRead>> waiting : ready.entrySet()) {
+            long index = waiting.getKey();
+            expire(waiting.getValue(), nowNanos, read -> end.accept(read, behind(index)));
+        }
+        ready.values().removeIf(List::isEmpty);
+    }
+
+    private void expire(Collection<PendingRead> reads, long nowNanos, Consumer<PendingRead> end) {
+        reads.removeIf(
+                read -> {
+                    if (read.deadlineNanos > nowNanos) {
+                        deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);
+                        return false;
+                    }
+                    end.accept(read);
+                    return true;
+                });
+    }
+
+    /** Fails all reads except those on the apply queue. */
+    public void failWaiting(Consumer<PendingRead> end) {
+        expireWaiting(Long.MAX_VALUE, (read, cause) -> end.accept(read));
+    }
+
+    public void failAll(Consumer<PendingRead> end) {
+        expire(Long.MAX_VALUE, (read, cause) -> end.accept(read));
+    }
+
+    private static NotDone unconfirmed() {
+        return new NotDone(
+                NotDone.Reason.NO_LEADER,
+                "no leader confirmed the read before its deadline; try again");
+    }
+
+    private static NotDone behind(long index) {
+        return new NotDone(
+                NotDone.Reason.BEHIND,
+                "the read needs index "
+                        + index
+                        + ", which this replica did not reach before its deadline; try again, "
+                        + "or read from another replica");
+    }
+
+    private static NotDone unanswered() {
+        return new NotDone(
+                NotDone.Reason.BEHIND,
+                "this replica's state machine did not answer the read before its "
+                        + "deadline; try again, or read from another replica");
+    }
+}

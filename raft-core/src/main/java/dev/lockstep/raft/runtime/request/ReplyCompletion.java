@@ -1,0 +1,57 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ProposalReply.Outcome;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.Payload;
+import java.util.function.Consumer;
+
+/** Sends a request's outcome to the replica that forwarded it. */
+public final class ReplyCompletion implements Completion {
+    private final long id;
+    private final Consumer<Reply> sender;
+
+    /** A reply without its term, which is added when it is sent. */
+    public record Reply(long id, Outcome outcome, long index, Payload result) {
+        public ProposalReply in(long term) {
+            return new ProposalReply(term, id, outcome, index, result);
+        }
+    }
+
+    /** Creates a completion. The sender must be thread-safe. */
+    public ReplyCompletion(long id, Consumer<Reply> sender) {
+        this.id = id;
+        this.sender = sender;
+    }
+
+    @Override
+    public void done(long index, Payload result) {
+        sender.accept(new Reply(id, Outcome.DONE, index, result));
+    }
+
+    public void notLeader() {
+        sender.accept(new Reply(id, Outcome.NOT_LEADER, 0, Payload.EMPTY));
+    }
+
+    @Override
+    public void notDone(NotDone cause) {
+        Outcome outcome =
+                cause instanceof Overloaded
+                        ? Outcome.OVERLOADED
+                        : cause.reason() == NotDone.Reason.DISK_FULL
+                                ? Outcome.DISK_FULL
+                                : Outcome.NOT_DONE;
+        Payload text =
+                cause instanceof Overloaded overloaded
+                        ? Payload.of(overloaded.retryAfter().toMillis())
+                        : Payload.of(cause.getMessage());
+        sender.accept(new Reply(id, outcome, 0, text));
+    }
+
+    @Override
+    public void unknown(OutcomeUnknown cause) {
+        sender.accept(new Reply(id, Outcome.UNKNOWN, 0, Payload.of(cause.getMessage())));
+    }
+}

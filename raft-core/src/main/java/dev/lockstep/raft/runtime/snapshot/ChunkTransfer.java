@@ -1,0 +1,168 @@
+package dev.lockstep.raft.runtime.snapshot;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.spi.SnapshotStore;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads outgoing snapshot chunks on the read loop, and stores and verifies incoming ones on the
+ * receive loop. Neither uses a snapshot loop, so a slow local snapshot cannot delay another group's
+ * transfer. Called on the core loop.
+ */
+final class ChunkTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(ChunkTransfer.class);
+
+    private final GroupId group;
+    private final SnapshotOwner replica;
+    private final GroupLogger log;
+    private final SnapshotStore store;
+    private final Executor receiveLoop;
+    private final Executor readLoop;
+
+    private volatile boolean ended;
+
+    /** The last snapshot that did not fit on the disk. Confined to the receive loop. */
+    private @Nullable SnapshotId lastOutOfSpace;
+
+    ChunkTransfer(
+            GroupId group,
+            SnapshotOwner replica,
+            GroupLogger log,
+            SnapshotStore store,
+            Executor receiveLoop,
+            Executor readLoop) {
+        this.group = group;
+        this.replica = replica;
+        this.log = log;
+        this.store = store;
+        this.receiveLoop = receiveLoop;
+        this.readLoop = readLoop;
+    }
+
+    void sendChunk(SnapshotTask.SendChunk task) {
+        readLoop.execute(
+                () -> {
+                    SnapshotChunk chunk = read(task);
+                    replica.post(() -> replica.sendChunk(task.to(), chunk));
+                });
+    }
+
+    private SnapshotChunk read(SnapshotTask.SendChunk task) {
+        try {
+            SnapshotId id = find(task.position());
+            if (id != null && (task.wanted() == null || task.wanted().equals(id))) {
+                Payload bytes = store.read(group, id, task.offset(), task.maxBytes());
+                return new SnapshotChunk(id, task.offset(), bytes);
+            }
+        } catch (FileNotFoundException e) {
+            LOG.debug("{}: a snapshot was deleted before it could be sent", group, e);
+        } catch (IOException | RuntimeException e) {
+            log.warn(LOG, "{}: could not send the snapshot at {}", group, task.position(), e);
+        }
+        return SnapshotChunk.NONE;
+    }
+
+    private @Nullable SnapshotId find(LogPosition position) throws IOException {
+        List<SnapshotId> all = store.list(group);
+        for (SnapshotId id : all) {
+            if (id.position().equals(position)) {
+                return id;
+            }
+        }
+        return null;
+    }
+
+    void storeChunk(SnapshotTask.StoreChunk task) {
+        receive(task.id(), () -> store(task));
+    }
+
+    /**
+     * Runs each step as a separate task, so that other groups can store chunks while a large file
+     * is verified.
+     */
+    private void receive(SnapshotId id, Step step) {
+        receiveLoop.execute(
+                () -> {
+                    if (ended) {
+                        return; // the group's next replica may already be running
+                    }
+                    SnapshotEvent event;
+                    try {
+                        event = step.run();
+                    } catch (Throwable e) { // the core must get an event, or the fetch hangs
+                        event = unusable(id, e);
+                    }
+                    if (event == null) {
+                        receive(id, () -> verify(id));
+                    } else {
+                        SnapshotEvent result = event;
+                        replica.post(() -> replica.step(new Event.Snapshots(result)));
+                    }
+                });
+    }
+
+    /** A step of receiving a snapshot. */
+    private interface Step {
+        /** Returns the event for the core, or null if verification must continue. */
+        @Nullable SnapshotEvent run() throws IOException;
+    }
+
+    private @Nullable SnapshotEvent store(SnapshotTask.StoreChunk task) throws IOException {
+        store.receive(group, task.id(), task.offset(), task.bytes());
+        long stored = task.offset() + task.bytes().size();
+        return stored < task.id().bytes() ? new SnapshotEvent.Stored(task.id(), stored) : null;
+    }
+
+    private @Nullable SnapshotEvent verify(SnapshotId id) throws IOException {
+        SnapshotMeta meta = store.prove(group, id);
+        return meta == null ? null : new SnapshotEvent.Received(id, meta);
+    }
+
+    private SnapshotEvent unusable(SnapshotId id, Throwable cause) {
+        if (!(cause instanceof DiskFullException)) {
+            log.warn(LOG, "{}: discarding the fetched data of snapshot {}", group, id, cause);
+            if (cause instanceof StorageException named
+                    && named.fault().code() == Fault.Code.SNAPSHOT_CORRUPT) {
+                return new SnapshotEvent.Damaged(id);
+            }
+        } else if (!id.equals(lastOutOfSpace)) { // log once, although the fetch is retried
+            log.warn(LOG, "{}: no free space for snapshot {}: {}", group, id, cause.getMessage());
+            lastOutOfSpace = id;
+        }
+        return new SnapshotEvent.Unusable(id);
+    }
+
+    void abandon(SnapshotTask.Abandon task) {
+        receiveLoop.execute(
+                () -> {
+                    try {
+                        store.abandon(group);
+                    } catch (IOException | RuntimeException e) {
+                        log.warn(LOG, "{}: could not delete a partial snapshot", group, e);
+                    }
+                });
+    }
+
+    /** Skips queued receive steps, because the replica has closed or halted. */
+    void close() {
+        ended = true;
+    }
+}

@@ -1,0 +1,282 @@
+package dev.lockstep.raft.runtime.snapshot;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.apply.ApplyFaults;
+import dev.lockstep.raft.runtime.apply.CapturedState;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.SnapshotWriter;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a core's snapshot tasks: takes, restores and deletes snapshots, and delegates transfers to
+ * {@link ChunkTransfer}. Called on the core loop. State is captured and restored on the apply
+ * thread, and written on the group's snapshot loop.
+ */
+public final class ReplicaSnapshots implements SnapshotTask.Runner {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaSnapshots.class);
+
+    private final GroupId group;
+    private final SnapshotOwner replica;
+    private final GroupLogger log;
+    private final Applier applier;
+    private final SnapshotStore store;
+    private final Executor writeLoop;
+    private final ChunkTransfer chunks;
+    private final RaftListener listener;
+    private final SnapshotWaiters waiters = new SnapshotWaiters();
+    private long newest;
+    private volatile boolean ended;
+
+    public ReplicaSnapshots(
+            GroupId group,
+            SnapshotOwner replica,
+            GroupLogger log,
+            Applier applier,
+            SnapshotStore store,
+            Executor writeLoop,
+            EventLoop receiveLoop,
+            EventLoop readLoop,
+            RaftListener listener) {
+        this.group = group;
+        this.replica = replica;
+        this.log = log;
+        this.applier = applier;
+        this.store = store;
+        this.writeLoop = writeLoop;
+        this.chunks =
+                new ChunkTransfer(
+                        group, replica, log, store, receiveLoop::execute, readLoop::execute);
+        this.listener = listener;
+    }
+
+    /**
+     * Restores the newest snapshot when the replica opens.
+     *
+     * @param then runs on the apply thread after the restore
+     */
+    public void restoreAtOpen(SnapshotMeta recovered, Runnable then) {
+        newest = recovered.position().index();
+        applier.snapshotIsDurable(newest);
+        applier.restore(
+                store,
+                recovered,
+                () -> {
+                    then.run();
+                    writeLoop.execute(() -> deleteBefore(recovered.position()));
+                });
+    }
+
+    /**
+     * Deletes older snapshots, which remain if a peer was fetching one when the host stopped. They
+     * are no longer needed as a fallback, because the newest has been read successfully.
+     */
+    private void deleteBefore(LogPosition restored) {
+        try {
+            for (SnapshotId id : store.list(group)) {
+                if (!ended && id.position().index() < restored.index()) {
+                    store.delete(group, id.position());
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            log.warn(LOG, "{}: could not delete the snapshots before {}", group, restored, e);
+        }
+    }
+
+    /** Requests a snapshot that covers the given applied index. */
+    public void request(long index, Waiter<Long> waiter) {
+        waiters.add(index, waiter);
+        waiters.reached(newest);
+        if (!waiters.isEmpty()) {
+            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
+        }
+    }
+
+    /** Fails the waiters and cancels queued work, because the replica has closed or halted. */
+    public void failAll(NotDone cause) {
+        ended = true;
+        chunks.close();
+        waiters.failAll(cause);
+    }
+
+    // ---- taking ----
+
+    @Override
+    public void take(SnapshotTask.Take task) {
+        applier.capture(
+                task.meta().byReference(),
+                state -> writeLoop.execute(() -> write(task.meta(), state)),
+                cause -> replica.post(() -> failed(task.meta(), cause)));
+    }
+
+    private void write(SnapshotMeta meta, CapturedState state) {
+        try {
+            if (isWanted() && (!meta.byReference() || syncStore(meta))) {
+                SnapshotId id = store.write(group, meta, whileWanted(state));
+                log.info(LOG, "{}: snapshot {} is durable", group, id);
+                replica.post(() -> taken(meta));
+            }
+        } catch (Throwable e) {
+            if (isWanted()) {
+                replica.post(() -> failed(meta, e));
+            }
+        } finally {
+            state.close();
+        }
+    }
+
+    /**
+     * Returns whether to continue writing. After a close, the group's next replica may be running
+     * and would not know of the snapshot. After a state machine failure, a sync of its store cannot
+     * be trusted.
+     */
+    private boolean isWanted() {
+        return !ended && !applier.hasStopped();
+    }
+
+    /**
+     * Syncs the durable store. Never retried: a second sync may report success after losing data.
+     */
+    private boolean syncStore(SnapshotMeta meta) {
+        try {
+            applier.syncDurableState();
+            return true;
+        } catch (Throwable e) {
+            log.error(LOG, "{}: the state machine failed to sync its store", group, e);
+            replica.post(() -> replica.fail(ApplyFaults.notSynced(group, meta.position(), e)));
+            return false;
+        }
+    }
+
+    private SnapshotStore.Content whileWanted(CapturedState state) {
+        return new SnapshotStore.Content() {
+            @Override
+            public void writeTo(SnapshotWriter out) throws IOException {
+                state.writeTo(out);
+            }
+
+            @Override
+            public boolean isWanted() {
+                return ReplicaSnapshots.this.isWanted();
+            }
+        };
+    }
+
+    private void taken(SnapshotMeta meta) {
+        applier.snapshotIsDurable(meta.position().index());
+        replica.step(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
+        reached(meta.position().index());
+        listener.snapshotTaken(group, meta.position());
+    }
+
+    private void reached(long index) {
+        newest = Math.max(newest, index);
+        waiters.reached(newest);
+        if (!waiters.isEmpty()) { // requested while an earlier snapshot was being taken
+            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
+        }
+    }
+
+    private void failed(SnapshotMeta meta, Throwable cause) {
+        if (cause instanceof DiskFullException) {
+            log.warn(
+                    LOG,
+                    "{}: no free space for a snapshot at {} ({}). The previous "
+                            + "snapshot is kept, and the log grows until a retry succeeds. Free"
+                            + " space on the disk",
+                    group,
+                    meta.position(),
+                    cause.getMessage());
+        } else {
+            log.error(
+                    LOG,
+                    "{}: no snapshot could be taken at {}; the log keeps growing",
+                    group,
+                    meta.position(),
+                    cause);
+        }
+        replica.step(new Event.Snapshots(new SnapshotEvent.Failed(meta)));
+        NotDone end =
+                new NotDone(
+                        NotDone.Reason.SNAPSHOT_FAILED,
+                        "no snapshot could be taken at "
+                                + meta.position()
+                                + ": "
+                                + Throwables.text(cause));
+        end.initCause(cause);
+        waiters.failAll(end);
+        listener.snapshotFailed(group, meta.position(), cause);
+    }
+
+    // ---- installing ----
+
+    @Override
+    public void restore(SnapshotTask.Restore task) {
+        LogPosition position = task.meta().position();
+        log.info(LOG, "{}: installing the snapshot at {}", group, position);
+        applier.restore(store, task.meta(), () -> restored(position));
+        reached(position.index());
+    }
+
+    /** Called on the apply thread. */
+    private void restored(LogPosition position) {
+        replica.restored(position.index());
+        replica.post(() -> listener.snapshotInstalled(group, position));
+    }
+
+    // ---- transferring ----
+
+    @Override
+    public void sendChunk(SnapshotTask.SendChunk task) {
+        chunks.sendChunk(task);
+    }
+
+    @Override
+    public void storeChunk(SnapshotTask.StoreChunk task) {
+        chunks.storeChunk(task);
+    }
+
+    @Override
+    public void abandon(SnapshotTask.Abandon task) {
+        chunks.abandon(task);
+    }
+
+    // ---- deleting ----
+
+    @Override
+    public void drop(SnapshotTask.Drop task) {
+        // A restore from this snapshot may still be queued, if another was installed just after it.
+        applier.afterAll(() -> writeLoop.execute(() -> delete(task.position())));
+    }
+
+    /**
+     * Does nothing after the replica has stopped, because its successor may start from this
+     * snapshot.
+     */
+    private void delete(LogPosition position) {
+        if (ended) {
+            return;
+        }
+        try {
+            store.delete(group, position);
+        } catch (IOException | RuntimeException e) {
+            log.warn(LOG, "{}: could not delete snapshot {}", group, position, e);
+        }
+    }
+}

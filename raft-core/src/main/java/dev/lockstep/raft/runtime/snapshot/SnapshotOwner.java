@@ -1,0 +1,24 @@
+package dev.lockstep.raft.runtime.snapshot;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.ReplicaId;
+
+/** The replica that snapshot tasks report to. Called on its core loop unless noted. */
+public interface SnapshotOwner {
+    /** Runs the task in the replica's next turn. Thread-safe. */
+    void post(Runnable task);
+
+    /** Delivers an event to the core. */
+    void step(Event event);
+
+    /** Halts the replica. */
+    void fail(Fault fault);
+
+    /** Sends a chunk, unless the replica has stopped. */
+    void sendChunk(ReplicaId to, SnapshotChunk chunk);
+
+    /** Reports that the snapshot at the index has been restored. Called on the apply thread. */
+    void restored(long index);
+}

@@ -1,0 +1,50 @@
+package dev.lockstep.raft.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class GroupJoinerTest {
+    private static final NodeId SELF = NodeId.of("n2");
+    private static final Fault DAMAGED = new Fault(Fault.Code.LOG_CORRUPT, "a block is damaged");
+
+    private final GroupView view = new GroupView();
+
+    private static Configuration of(String... voters) {
+        return new Configuration(
+                1,
+                Membership.ofVoters(
+                        List.of(voters).stream()
+                                .map(node -> new ReplicaId(NodeId.of(node), new UUID(0, 1)))
+                                .toList()),
+                true);
+    }
+
+    @Test
+    void nonMemberRetries() {
+        assertThat(GroupJoiner.isFinished(view, SELF)).isFalse();
+        view.configurationChanged(of("n1"));
+        assertThat(GroupJoiner.isFinished(view, SELF)).isFalse();
+    }
+
+    @Test
+    void aMemberThatRepairsItsLogIsOneAnyway() {
+        view.configurationChanged(of("n1", "n2"));
+        view.warned(DAMAGED);
+        assertThat(GroupJoiner.isFinished(view, SELF)).isTrue();
+    }
+
+    @Test
+    void haltedReplicaNeverJoins() {
+        view.halted(DAMAGED, 1);
+        assertThat(GroupJoiner.isFinished(view, SELF)).isTrue();
+    }
+}

@@ -1,0 +1,67 @@
+package dev.lockstep.raft.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.RecordingTransport;
+import dev.lockstep.raft.spi.Clock;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** Loops that turn when they are told to. */
+class LoopPlacementTest {
+    private static final GroupId ONE = GroupId.of("one");
+    private final ManualLoop first = new ManualLoop();
+    private final ManualLoop second = new ManualLoop();
+    private final ManualLoop snapshots = new ManualLoop();
+    private final List<CoreLoop> hosts =
+            List.of(RecordingTransport.host(), RecordingTransport.host());
+    private final LoopPlacement placement =
+            new LoopPlacement(
+                    hosts,
+                    new ApplyLoops(name -> name.endsWith("0") ? first : second, 2, Clock.SYSTEM),
+                    List.of(snapshots));
+
+    @Test
+    void groupsAreSpreadOverTheLoops() {
+        assertThat(placement.acquire(ONE).apply.scheduler().loop()).isSameAs(first);
+        assertThat(placement.acquire(GroupId.of("two")).apply.scheduler().loop()).isSameAs(second);
+        assertThat(placement.acquire(GroupId.of("three")).apply.scheduler().loop()).isSameAs(first);
+        assertThat(placement.acquire(ONE).host).isSameAs(hosts.get(0));
+        assertThat(placement.acquire(GroupId.of("two")).host).isSameAs(hosts.get(1));
+    }
+
+    @Test
+    void groupKeepsItsLoopsWhileWorkIsQueued() {
+        placement.acquire(ONE);
+        placement.release(ONE, new CompletableFuture<>());
+        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+                .as("its loop hasn't come so far")
+                .isSameAs(first);
+        first.runAll();
+        snapshots.runAll();
+        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+                .as("it is open again")
+                .isSameAs(first);
+        placement.acquire(ONE).snapshot.execute(() -> {});
+        CompletableFuture<Void> idle = new CompletableFuture<>();
+        for (int i = 0; i < 3; i++) {
+            placement.release(ONE, idle);
+        }
+        first.runAll();
+        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+                .as("a snapshot waits")
+                .isSameAs(first);
+        assertThat(idle).isNotDone();
+        placement.release(ONE, new CompletableFuture<>());
+        first.runAll();
+        snapshots.runAll();
+        assertThat(idle).isCompleted();
+        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+                .as("nothing is known of it")
+                .isSameAs(second);
+    }
+}

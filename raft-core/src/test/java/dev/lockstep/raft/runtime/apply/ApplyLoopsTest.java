@@ -1,0 +1,232 @@
+package dev.lockstep.raft.runtime.apply;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.ManualLoop;
+import dev.lockstep.raft.runtime.SuppliedClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ApplyLoopsTest {
+    private final List<ManualLoop> begun = new ArrayList<>();
+    private final List<String> done = new ArrayList<>();
+    private boolean fails;
+    private long nowNanos;
+    private final ApplyLoops loops = begin(1);
+
+    private ApplyLoops begin(int count) {
+        return new ApplyLoops(
+                name -> {
+                    assertThat(name).isEqualTo("apply-" + begun.size());
+                    if (fails) {
+                        throw new IllegalStateException("no more threads");
+                    }
+                    begun.add(new ManualLoop());
+                    return begun.get(begun.size() - 1);
+                },
+                count,
+                new SuppliedClock(() -> nowNanos));
+    }
+
+    private final ApplyQueue slow = loops.queue(GroupId.of("slow"));
+    private final ApplyQueue other = loops.queue(GroupId.of("other"));
+
+    /** In the turn of the slow one, while the other one waits. */
+    private void holdUp(Runnable then) {
+        slow.execute(
+                () -> {
+                    other.execute(() -> done.add("other"));
+                    loops.check();
+                    loops.check();
+                    then.run();
+                    done.add("slow");
+                });
+        begun.get(0).runAll();
+    }
+
+    @Test
+    void slowMachineKeepsItsLoopAndOthersMove() {
+        holdUp(
+                () -> {
+                    assertThat(begun).hasSize(2);
+                    begun.get(1).runAll();
+                    assertThat(ApplyLoops.isStuck(slow)).isFalse();
+                    for (int i = 0; i < 4; i++) {
+                        loops.check();
+                    }
+                    assertThat(ApplyLoops.isStuck(slow)).isTrue();
+                });
+        assertThat(done).containsExactly("other", "slow");
+        assertThat(ApplyLoops.isStuck(slow)).isFalse();
+
+        slow.execute(() -> done.add("slow again"));
+        other.execute(() -> done.add("other again"));
+        begun.get(1).runAll();
+        assertThat(done).endsWith("slow", "other again");
+        begun.get(0).runAll();
+        assertThat(done).endsWith("other again", "slow again");
+    }
+
+    @Test
+    void slowMachineIsNamed() {
+        try (LoggedLines lines = new LoggedLines(ApplyLoops.class)) {
+            holdUp(() -> {});
+            assertThat(lines.all()).hasSize(1);
+            assertThat(lines.all().get(0).getFormattedMessage())
+                    .contains("group slow")
+                    .contains("apply-0");
+        }
+    }
+
+    @Test
+    void recoveredMachineReleasesItsDedicatedLoop() {
+        holdUp(() -> {});
+        begun.get(1).runAll();
+        for (int i = 0; i < 50; i++) {
+            loops.check();
+        }
+        slow.execute(() -> done.add("slow again"));
+        begun.get(1).runAll();
+        assertThat(done).endsWith("slow again");
+        other.execute(
+                () -> {
+                    slow.execute(() -> done.add("not held up"));
+                    loops.check();
+                    loops.check();
+                    begun.get(0).runAll();
+                    assertThat(done).endsWith("not held up");
+                });
+        begun.get(1).runAll();
+        assertThat(begun).hasSize(2);
+    }
+
+    /** There may be too many threads already. */
+    @Test
+    void failureToStartALoopChangesNothing() {
+        fails = true;
+        slow.execute(
+                () -> {
+                    other.execute(() -> done.add("other"));
+                    loops.check();
+                    loops.check();
+                });
+        begun.get(0).runAll();
+        assertThat(done).containsExactly("other");
+        loops.release(slow);
+        fails = false;
+        other.execute(() -> done.add("other again"));
+        begun.get(0).runAll();
+        assertThat(done).endsWith("other again");
+    }
+
+    /** Its own state machine is well, and yet nothing is applied. */
+    @Test
+    void queueSharingALoopWithAStuckOneIsBlocked() {
+        fails = true;
+        slow.execute(
+                () -> {
+                    assertThat(ApplyLoops.isBlocked(other)).isFalse();
+                    other.execute(() -> done.add("other"));
+                    loops.check();
+                    for (int i = 0; i < 4; i++) {
+                        assertThat(ApplyLoops.isBlocked(other)).isFalse();
+                        loops.check();
+                    }
+                    assertThat(ApplyLoops.isBlocked(other)).isTrue();
+                    assertThat(ApplyLoops.isBlocked(slow)).isFalse();
+                });
+        begun.get(0).runAll();
+        assertThat(ApplyLoops.isBlocked(other)).isFalse();
+    }
+
+    /** And nobody reads a log of the same line four times a second. */
+    @Test
+    void failureToStartALoopMarksBlockedGroupsAndWarnsPeriodically() {
+        begun.clear();
+        ApplyLoops two = begin(2);
+        List<ApplyQueue> all =
+                Stream.of("a", "b", "c", "d").map(name -> two.queue(GroupId.of(name))).toList();
+        List<ApplyQueue> behind = all.subList(2, 4);
+        fails = true;
+        try (LoggedLines lines = new LoggedLines(ApplyLoops.class)) {
+            Runnable looks =
+                    () -> {
+                        behind.forEach(each -> each.execute(() -> done.add("behind")));
+                        for (int i = 0; i < 6; i++) {
+                            two.check();
+                        }
+                        assertThat(behind).allMatch(ApplyLoops::isBlocked);
+                        assertThat(lines.all()).hasSize(1);
+                        assertThat(lines.all().get(0).getFormattedMessage()).contains("group a");
+                        nowNanos += 30_000_000_000L;
+                        two.check();
+                        assertThat(lines.all()).hasSize(2);
+                        done.add("seen");
+                    };
+            all.get(0).execute(begun.get(1)::runAll);
+            all.get(1).execute(looks);
+            begun.get(0).runAll();
+        }
+        assertThat(done).containsExactlyInAnyOrder("seen", "behind", "behind");
+    }
+
+    @Test
+    void slowMachineThatBlocksNoGroupNeedsNoNewLoop() {
+        slow.execute(
+                () -> {
+                    for (int i = 0; i < 10; i++) {
+                        assertThat(ApplyLoops.isStuck(slow)).isEqualTo(i > 4);
+                        loops.check();
+                    }
+                });
+        begun.get(0).runAll();
+        assertThat(begun).hasSize(1);
+        assertThat(ApplyLoops.isStuck(slow)).isFalse();
+    }
+
+    /** A loop tells what its tasks throw; the group's next task, and other groups, go on. */
+    @Test
+    void taskExceptionBlocksNothing() {
+        slow.execute(
+                () -> {
+                    throw new IllegalStateException("told by the loop");
+                });
+        slow.execute(() -> done.add("slow"));
+        other.execute(() -> done.add("other"));
+        ManualLoop loop = begun.get(0);
+        assertThatThrownBy(loop::runAll).hasMessage("told by the loop");
+        loop.runAll();
+        assertThat(done).containsExactly("other", "slow");
+    }
+
+    /** Each is too short to be noticed, and sixteen of them would hold up the others. */
+    @Test
+    void tasksThatTakeAWhileLeaveTurnsToTheOthersEarlier() {
+        for (int i = 0; i < 10; i++) {
+            slow.execute(
+                    () -> {
+                        nowNanos += 15_000_000;
+                        done.add("slow");
+                    });
+        }
+        other.execute(() -> done.add("other"));
+        begun.get(0).runAll();
+        assertThat(done).startsWith("slow", "other").hasSize(11);
+    }
+
+    @Test
+    void manyTasksOfOneGroupLeaveTurnsToTheOthers() {
+        for (int i = 0; i < 100; i++) {
+            slow.execute(() -> done.add("slow"));
+        }
+        other.execute(() -> done.add("other"));
+        begun.get(0).runAll();
+        assertThat(done).hasSize(101);
+        assertThat(done.indexOf("other")).isLessThan(20);
+    }
+}

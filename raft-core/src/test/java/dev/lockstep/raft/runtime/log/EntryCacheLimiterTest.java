@@ -1,0 +1,120 @@
+package dev.lockstep.raft.runtime.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class EntryCacheLimiterTest {
+    private final EntryCacheLimiter.Budget host = new EntryCacheLimiter.Budget(100, 50);
+    private final EntryCacheLimiter memory = new EntryCacheLimiter(host, Runnable::run);
+    private final List<Holder> holders = new ArrayList<>();
+
+    /** Forgets all but what is under way. */
+    private final class Holder {
+        private final EntryCacheLimiter.Account account =
+                new EntryCacheLimiter.Account(() -> this.bytes, () -> this.bytes = this.underWay);
+        private long bytes;
+        private long underWay;
+
+        Holder() {
+            holders.add(this);
+        }
+
+        void holds(long now) {
+            bytes = now;
+            memory.used(account);
+        }
+    }
+
+    private List<Long> held() {
+        return holders.stream().map(holder -> holder.bytes).toList();
+    }
+
+    @Test
+    void unusedReplicaIsEvictedFirst() {
+        Holder quiet = new Holder();
+        Holder busy = new Holder();
+        Holder newcomer = new Holder();
+        quiet.holds(40);
+        busy.holds(40);
+        newcomer.holds(30); // all were used: in the second round it is the first one's turn
+        assertThat(held()).containsExactly(0L, 40L, 30L);
+        busy.holds(45);
+        newcomer.holds(60);
+        assertThat(held()).containsExactly(0L, 0L, 60L);
+    }
+
+    @Test
+    void entriesInFlightAreNotEvicted() {
+        Holder one = new Holder();
+        Holder other = new Holder();
+        one.underWay = 80;
+        one.holds(90);
+        other.underWay = 70;
+        other.holds(75);
+        assertThat(held()).containsExactly(80L, 70L);
+        one.underWay = 0;
+        one.holds(80);
+        assertThat(held()).containsExactly(0L, 70L);
+    }
+
+    @Test
+    void closedReplicaIsNoLongerCounted() {
+        Holder closed = new Holder();
+        Holder other = new Holder();
+        closed.underWay = 90;
+        closed.holds(90);
+        memory.closed(closed.account);
+        closed.holds(90); // what it did last is carried out
+        other.holds(95);
+        assertThat(other.bytes).isEqualTo(95);
+        assertThat(memory.turns()).isEqualTo(1);
+    }
+
+    @Test
+    void loopRequestsEvictionFromTheLargestCache() {
+        Holder quiet = new Holder();
+        quiet.holds(90);
+        EntryCacheLimiter other = new EntryCacheLimiter(host, Runnable::run);
+        other.used(new EntryCacheLimiter.Account(() -> 20, () -> {}));
+        assertThat(held()).containsExactly(0L);
+    }
+
+    @Test
+    void evictionRequestsAreCoalesced() {
+        List<Runnable> asked = new ArrayList<>();
+        EntryCacheLimiter stuck = new EntryCacheLimiter(host, asked::add);
+        stuck.used(new EntryCacheLimiter.Account(() -> 90, () -> {}));
+        Holder busy = new Holder();
+        busy.underWay = 20;
+        busy.holds(20);
+        busy.holds(20);
+        assertThat(asked).hasSize(1);
+        asked.get(0).run();
+        busy.holds(20);
+        assertThat(asked).hasSize(2);
+    }
+
+    /** Each loop's own bytes say nothing of who can do without them. */
+    @Test
+    void aLoopThatHoldsMostItselfAsksTheOthersToo() {
+        Holder quiet = new Holder();
+        quiet.holds(30);
+        EntryCacheLimiter busy = new EntryCacheLimiter(host, Runnable::run);
+        busy.used(new EntryCacheLimiter.Account(() -> 90, () -> {}));
+        assertThat(held()).containsExactly(0L);
+    }
+
+    @Test
+    void overfullWhenUnevictableEntriesExceedTheLimit() {
+        Holder one = new Holder();
+        one.underWay = 150;
+        one.holds(150);
+        assertThat(memory.isOverfull()).isFalse();
+        one.underWay = 151;
+        one.holds(151);
+        assertThat(memory.isOverfull()).isTrue();
+    }
+}

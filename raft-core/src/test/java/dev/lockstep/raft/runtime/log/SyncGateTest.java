@@ -1,0 +1,69 @@
+package dev.lockstep.raft.runtime.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.message.VoteReply;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class SyncGateTest {
+    private final SyncGate gate = new SyncGate();
+
+    private static Effect.Send vote(long term) {
+        ReplicaId candidate = new ReplicaId(NodeId.of("n2"), new UUID(0, 2));
+        return new Effect.Send(candidate, new VoteReply(term, true), true);
+    }
+
+    private SyncGate.PendingWrite persist(long term) {
+        return gate.persist(new PersistToken(term, LogPosition.ZERO));
+    }
+
+    @Test
+    void nothingWaitsWhileNothingIsBeingWritten() {
+        assertThat(gate.holdsBack(vote(1))).isFalse();
+        gate.open(persist(1));
+        assertThat(gate.holdsBack(vote(1))).isFalse();
+    }
+
+    @Test
+    void aPromiseWaitsForTheWriteBeforeIt() {
+        SyncGate.PendingWrite write = persist(1);
+        assertThat(gate.holdsBack(vote(1))).isTrue();
+        assertThat(gate.open(write)).containsExactly(vote(1));
+    }
+
+    /** Not for the oldest under way, which doesn't hold what was promised last. */
+    @Test
+    void aPromiseWaitsForAllWritesBeforeIt() {
+        SyncGate.PendingWrite first = persist(1);
+        SyncGate.PendingWrite second = persist(2);
+        assertThat(gate.holdsBack(vote(2))).isTrue();
+        assertThat(gate.open(first)).isEmpty();
+        assertThat(gate.open(second)).containsExactly(vote(2));
+    }
+
+    @Test
+    void hungDiskKeepsOnlyTheLatestMessages() {
+        SyncGate.PendingWrite write = persist(1);
+        for (int term = 1; term <= SyncGate.MAX_HELD_MESSAGES + 2; term++) {
+            assertThat(gate.holdsBack(vote(term))).isTrue();
+        }
+        assertThat(gate.open(write))
+                .hasSize(SyncGate.MAX_HELD_MESSAGES)
+                .startsWith(vote(3))
+                .endsWith(vote(SyncGate.MAX_HELD_MESSAGES + 2));
+    }
+
+    @Test
+    void messageDoesNotWaitForLaterWrites() {
+        SyncGate.PendingWrite first = persist(1);
+        assertThat(gate.holdsBack(vote(1))).isTrue();
+        persist(2);
+        assertThat(gate.open(first)).containsExactly(vote(1));
+    }
+}

@@ -1,0 +1,144 @@
+package dev.lockstep.raft.runtime.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.runtime.LoggedLines;
+import dev.lockstep.raft.runtime.ManualLoop;
+import dev.lockstep.raft.runtime.SuppliedClock;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.RaftListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Loops that turn when they are told to, and a clock that stands still. */
+class LoopWatchTest {
+    private static final long SECOND = 1_000_000_000L;
+
+    private final List<String> told = new ArrayList<>();
+    private final ManualLoop core = new ManualLoop();
+    private final ManualLoop end = new ManualLoop();
+    private final ManualLoop apply = new ManualLoop();
+    private long nowNanos = 100 * SECOND;
+
+    private final Clock clock = new SuppliedClock(() -> nowNanos);
+
+    private final LoopWatch watch =
+            new LoopWatch(
+                    clock,
+                    Duration.ofSeconds(1),
+                    new RaftListener() {
+                        @Override
+                        public void loopStalled(String loop, Duration since, String stack) {
+                            assertThat(stack)
+                                    .contains("LoopWatchTest"); // the thread that turned it
+                            told.add(loop + " " + since.toMillis());
+                        }
+                    });
+
+    @BeforeEach
+    void start() {
+        watch.add("core", core, true);
+        watch.add("end", end, true);
+        watch.add("apply-0", apply, false);
+        watch.start(end);
+        turn(core, apply);
+        turn(core, apply);
+    }
+
+    /** Half a bound passes, the end loop looks, and those turn. */
+    private void turn(ManualLoop... turning) {
+        nowNanos += SECOND / 2;
+        end.fireTimers();
+        for (ManualLoop loop : turning) {
+            loop.runAll();
+        }
+    }
+
+    @Test
+    void responsiveLoopsAreNotReported() {
+        for (int i = 0; i < 100; i++) {
+            turn(core, apply);
+        }
+        assertThat(told).isEmpty();
+        assertThat(watch.stalled()).isEmpty();
+    }
+
+    @Test
+    void oneThatIsBlockedIsReportedOnceAndIsVitalOrNot() {
+        for (int i = 0; i < 10; i++) {
+            turn(core);
+        }
+        assertThat(told).containsExactly("apply-0 1000");
+        assertThat(watch.stalled())
+                .containsExactly(new LoopWatch.Stalled("apply-0", false, 9 * SECOND / 2));
+        turn(core, apply);
+        assertThat(watch.stalled()).isEmpty();
+    }
+
+    @Test
+    void oneThatIsBlockedAgainAndAgainIsReportedPeriodically() {
+        for (int i = 0; i < 20; i++) {
+            turn(core);
+            turn(core);
+            turn(core);
+            turn(core, apply);
+        }
+        // 40 seconds, in each two of which it was blocked once
+        assertThat(told).hasSize(2);
+    }
+
+    @Test
+    void aWholeProcessThatWasStoppedIsNotTakenForABlockedLoop() {
+        turn(); // all were asked
+        nowNanos += 60 * SECOND;
+        assertThat(watch.stalled()).as("who asks for health comes first").isEmpty();
+        end.fireTimers();
+        assertThat(told).isEmpty();
+        core.runAll();
+        apply.runAll();
+        turn(core, apply);
+        assertThat(told).isEmpty();
+    }
+
+    @Test
+    void blockedCompletionLoopIsReportedByTheFirstCheck() {
+        for (int i = 0; i < 20; i++) {
+            nowNanos += SECOND / 2;
+            core.fireTimers();
+            apply.runAll();
+        }
+        assertThat(told).containsExactly("end 1000");
+        assertThat(watch.stalled()).containsExactly(new LoopWatch.Stalled("end", true, 9 * SECOND));
+    }
+
+    /** A leader runs callbacks on an apply loop, and a follower on the end loop. */
+    @Test
+    void warningsForLoopsThatRunCallbacksNameTheRemedy() {
+        try (LoggedLines log = new LoggedLines(LoopWatch.class.getName())) {
+            for (int i = 0; i < 10; i++) {
+                nowNanos += SECOND / 2;
+                core.fireTimers();
+            }
+            assertThat(log.warnings())
+                    .anyMatch(line -> line.contains("Loop end") && line.contains("callbacks(...)"))
+                    .anyMatch(
+                            line ->
+                                    line.contains("Loop apply-0")
+                                            && line.contains("callbacks(...)"));
+        }
+    }
+
+    @Test
+    void closeStopsProbing() {
+        watch.close();
+        turn();
+        turn();
+        turn();
+        assertThat(watch.stalled()).isEmpty();
+        assertThat(told).isEmpty();
+        assertThat(core.isIdle()).isTrue();
+    }
+}

@@ -1,0 +1,115 @@
+package dev.lockstep.raft.runtime.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.SuppliedClock;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.request.DrainRate;
+import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.spi.RaftMetrics;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.concurrent.atomic.LongAdder;
+import org.junit.jupiter.api.Test;
+
+class AdmissionControlTest {
+    private static final long MILLI = 1_000_000;
+
+    private long nowNanos;
+    private final PendingBytes pendingBytes = new PendingBytes(new LongAdder(), () -> 1);
+    private final DrainRate drainRate =
+            new DrainRate(Duration.ofMillis(100), Duration.ofMillis(7), Duration.ofSeconds(10));
+    private final GroupView view = new GroupView();
+    private final AdmissionControl shedding =
+            new AdmissionControl(
+                    GroupId.of("g"),
+                    RecordingTransport.host(
+                            new SuppliedClock(() -> nowNanos), new ArrayList<>(), RaftMetrics.NONE),
+                    RaftOptions.defaults(),
+                    view,
+                    pendingBytes,
+                    drainRate);
+
+    @Test
+    void rejectionsWithinAMillisecondShareAnException() {
+        pendingBytes.add(990);
+        Overloaded first = shedding.refusal();
+        pendingBytes.add(5);
+        nowNanos = MILLI - 1;
+        assertThat(shedding.refusal()).isSameAs(first);
+        assertThat(first.retryAfter()).isEqualTo(Duration.ofMillis(7));
+        assertThat(first).hasMessageContaining("990 bytes").hasMessageContaining("group g");
+    }
+
+    @Test
+    void afterThatTheHintIsANewOne() {
+        Overloaded first = shedding.refusal();
+        drainRate.update(0, 1_000, 0);
+        drainRate.update(100, 1_000, 100 * MILLI);
+        pendingBytes.add(1_000);
+        nowNanos = 100 * MILLI;
+        Overloaded later = shedding.refusal();
+        assertThat(later).isNotSameAs(first);
+        assertThat(later.retryAfter()).isEqualTo(Duration.ofMillis(500));
+    }
+
+    @Test
+    void sharedRejectionRetainsNoCallerState() {
+        Overloaded shared = shedding.refusal();
+        shared.addSuppressed(new IllegalStateException());
+        assertThat(shared.getSuppressed()).isEmpty();
+        assertThat(shared.getStackTrace()).isEmpty();
+    }
+
+    @Test
+    void overloadedLeaderIsRetriedBeforeTheClientHintElapses() {
+        view.roleChanged(Role.FOLLOWER, 1, null);
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+
+        shedding.refusedByLeader(Duration.ZERO, 0); // clients are told 7 ms
+        nowNanos = MILLI / 4;
+        assertThat(shedding.isKnownToBeRefused(100)).isTrue();
+        nowNanos = MILLI / 2;
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+    }
+
+    @Test
+    void leaderIgnoresAFormerLeadersRejection() {
+        shedding.refusedByLeader(Duration.ZERO, 0);
+        view.roleChanged(Role.LEADER, 2, null);
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+    }
+
+    /** A host that only forwards sees nothing of the leader's backlog. */
+    @Test
+    void remoteLeadersHintReachesClients() {
+        view.roleChanged(Role.FOLLOWER, 1, null);
+        shedding.refusedByLeader(Duration.ofSeconds(2), 0);
+        assertThat(shedding.refusal().retryAfter()).isEqualTo(Duration.ofSeconds(2));
+        nowNanos = 125 * MILLI - 1;
+        assertThat(shedding.isKnownToBeRefused(100)).isTrue();
+        nowNanos = 125 * MILLI;
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.refusal().retryAfter()).isEqualTo(Duration.ofMillis(7));
+    }
+
+    @Test
+    void admittedBytesCountUntilTheViewShowsThem() {
+        view.roleChanged(Role.LEADER, 2, null);
+        long most = RaftOptions.defaults().maxUncommittedBytes();
+        assertThat(shedding.admitProposal(most - 100)).isNull();
+        assertThat(shedding.isKnownToBeRefused(100)).isFalse();
+        assertThat(shedding.isKnownToBeRefused(101)).isTrue();
+
+        shedding.viewUpdated(0, 0); // of a batch that has taken nothing of it
+        assertThat(shedding.isKnownToBeRefused(101)).isTrue();
+        shedding.taken(most - 100);
+        shedding.viewUpdated(0, 0);
+        assertThat(shedding.isKnownToBeRefused(101)).isFalse();
+    }
+}
