@@ -4,21 +4,24 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * The batch that is being filled, laid out in blocks as it will stand on the disk: head, records,
- * zeros, and right-aligned at the end of the last block the directory of the batch before, that of
- * this one, and the foot. Blocks are aligned in memory as they will be in the file, for {@link
- * DirectChannel}.
+ * Builds the current batch in its on-disk layout: header, records, zero padding and then, ending with the last block, the previous batch's directory, this batch's directory and the footer. Blocks have the same alignment in memory as in the file, as {@link DirectChannel} requires.
  */
 final class BatchBuffer {
     private static final int FIRST_BLOCKS = 256;
 
-    /** From here on the zeros cost less than to write a page twice. */
+    /**
+     * From this size on, padding costs less than writing a page twice.
+     */
     static final int LEAST_PADDED_BYTES = 32 << 10;
 
-    /** A buffer that one large record needed is not kept. */
+    /**
+     * A buffer that grew beyond this size for one large record is not reused.
+     */
     private static final int MOST_KEPT_BYTES = 17 << 20;
 
-    /** Two are on their way to the disk at most, while a third one is filled. */
+    /**
+     * At most two batches are in flight while a third is filled.
+     */
     private static final int MOST_SPARE = 2;
 
     private static final int UNIT_BYTES = DirectChannel.MOST_UNIT_BYTES;
@@ -26,10 +29,14 @@ final class BatchBuffer {
 
     private ByteBuffer memory = allocate(FIRST_BLOCKS);
 
-    /** Whether a sealed batch lies in that. */
+    /**
+     * Whether {@link #memory} holds a sealed batch.
+     */
     private boolean isTaken;
 
-    /** What sealed batches lie in that aren't on the disk yet, the oldest first. */
+    /**
+     * The buffers of sealed batches that are not yet durable, oldest first.
+     */
     private final ArrayDeque<ByteBuffer> taken = new ArrayDeque<>(MOST_SPARE);
 
     private final ArrayDeque<ByteBuffer> spare = new ArrayDeque<>(MOST_SPARE);
@@ -41,8 +48,8 @@ final class BatchBuffer {
     private int records;
 
     /**
-     * @param lastDirectory what the first batch repeats of the last one that was recovered
-     * @param firstBlock the number of the block where it will begin
+     * @param lastDirectory the directory of the last recovered batch, which the first batch echoes
+     * @param firstBlock the block at which the first batch starts
      */
     BatchBuffer(ByteBuffer lastDirectory, int firstBlock) {
         this.directory = new BatchDirectory(lastDirectory);
@@ -54,17 +61,23 @@ final class BatchBuffer {
         return records == 0;
     }
 
-    /** How many bytes it would have if it were sealed now. */
+    /**
+     * Returns the current size of the batch, without page padding.
+     */
     int bytes() {
         return isEmpty() ? 0 : blocks(dataEnd, directory.bytes()) * Blocks.BYTES;
     }
 
-    /** How many blocks the batch would fill with this record in it. */
+    /**
+     * Returns the number of blocks that the batch would occupy with the record added.
+     */
     int blocksWith(RecordDraft record) {
         return blocks(dataEnd + record.length(), directory.bytesWith(record));
     }
 
-    /** A directory that the next batch doesn't repeat shares no block with a record. */
+    /**
+     * A directory that the next batch does not echo never shares a block with a record.
+     */
     private int blocks(int recordsEnd, int directoryBytes) {
         int ending = directory.echoBytes() + directoryBytes + BatchHead.FOOT_BYTES;
         return BatchDirectory.isEchoed(directoryBytes)
@@ -73,7 +86,7 @@ final class BatchBuffer {
     }
 
     /**
-     * @return where in the batch's data the record begins
+     * Adds a record and returns its offset in the batch's data.
      */
     int add(RecordDraft record) {
         if (isTaken) {
@@ -91,10 +104,8 @@ final class BatchBuffer {
     }
 
     /**
-     * Completes the batch for its place.
-     *
-     * @return its blocks, to be written there; they stay until {@link #written}. Behind them are
-     *     {@link #zerosBehind}
+     * Completes the batch for its location in the segment.
+     * @return its blocks, valid until {@link #written}; {@link #zerosBehind} blank blocks follow the buffer's limit
      */
     ByteBuffer seal(Segment segment, long number, BatchPlace previous) {
         int count = wholeUnits(blocks(dataEnd, directory.bytes()), segment);
@@ -128,8 +139,7 @@ final class BatchBuffer {
     }
 
     /**
-     * A large batch fills its last unit. The page cache writes whole ones, so a unit that two
-     * batches share is written with both, and what goes past the cache must be whole units.
+     * Pads a large batch to a page boundary. A page shared by two batches is written twice, and direct I/O accepts only whole pages.
      */
     private int wholeUnits(int count, Segment segment) {
         int end = (firstBlock + count + UNIT_BLOCKS - 1) / UNIT_BLOCKS * UNIT_BLOCKS;
@@ -138,9 +148,7 @@ final class BatchBuffer {
     }
 
     /**
-     * How many blocks of zeros are written with a batch, up to the end of a unit that it is the
-     * first to reach. Of one that is written in part the system reads the rest, and a disk that
-     * can't do that would fail the log where nothing has been written yet.
+     * Returns the number of blank blocks to write after a batch, up to the end of a page that this batch is the first to touch. The kernel reads a page before a partial write, so an unreadable page would otherwise fail the log although it holds no data yet.
      */
     static int zerosBehind(int firstBlock, int count, Segment segment) {
         int end = firstBlock + count;
@@ -149,7 +157,9 @@ final class BatchBuffer {
         return isFirst ? Math.min(unitEnd, segment.blocks()) - end : 0;
     }
 
-    /** Begins the next batch, at this block, whether the one before is written or not. */
+    /**
+     * Starts the next batch at the given block. The previous one may still be in flight.
+     */
     void next(int block) {
         directory.next();
         dataEnd = BatchHead.BYTES;
@@ -157,7 +167,9 @@ final class BatchBuffer {
         beginAt(block);
     }
 
-    /** The oldest sealed batch is on the disk. */
+    /**
+     * Releases the buffer of the oldest sealed batch, which is now durable.
+     */
     void written() {
         ByteBuffer free = taken.removeFirst();
         if (free.capacity() <= MOST_KEPT_BYTES && spare.size() < MOST_SPARE) {
@@ -165,9 +177,11 @@ final class BatchBuffer {
         }
     }
 
-    /** Moves the batch, which is empty. */
+    /**
+     * Moves the empty batch to another block.
+     */
     void beginAt(int block) {
-        assert isEmpty() : "records know where they are";
+        assert isEmpty() : "a batch with records cannot be moved";
         firstBlock = block;
         blocks = blocks();
     }
@@ -181,7 +195,9 @@ final class BatchBuffer {
         }
     }
 
-    /** Memory for so many blocks, wherever in a unit of the file they begin. */
+    /**
+     * Allocates enough memory for the blocks to start at any offset in a page.
+     */
     private static ByteBuffer allocate(int count) {
         int bytes = (count * Blocks.BYTES + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES + UNIT_BYTES;
         return Buffers.allocate(bytes);

@@ -3,7 +3,7 @@ package dev.lockstep.raft.storage;
 import java.nio.ByteBuffer;
 
 /**
- * The second place that knows a batch's records: for each run of consecutive ones
+ * A redundant list of a batch's records, which gives the group, kind, position and checksum of a corrupt record. Each run of records is stored as:
  *
  * <pre>
  *   0  u64  group key
@@ -14,12 +14,11 @@ import java.nio.ByteBuffer;
  *  29       for each: u32 length, u32 CRC-32C
  * </pre>
  *
- * <p>Entries form a run when group and term are the same and each index is one more; any other
- * record is a run of its own. A damaged record's group, kind, position and checksum are known from
- * here.
  *
- * <p>A sector rots as a whole, so a second place in the same block would be none: a directory of up
- * to 2 KiB is echoed in the next batch, and a larger one begins in a block of its own.
+ *
+ * <p>Entries with the same group and term and consecutive indexes form a run. Every other record is a run of its own.
+ *
+ * <p>Corruption affects whole sectors, so a copy in the same block would not help. A directory of up to 2 KiB is repeated in the next batch (the echo); a larger one starts in its own block.
  */
 final class BatchDirectory {
     private static final int RUN_BYTES = 29;
@@ -27,7 +26,9 @@ final class BatchDirectory {
     private static final int RECORD_BYTES = 8;
     static final int MOST_ECHOED_BYTES = 2 << 10;
 
-    /** What is listed of a record. */
+    /**
+     * The fields of a record that the directory stores.
+     */
     interface Listed {
         int length();
 
@@ -51,19 +52,23 @@ final class BatchDirectory {
     private long nextIndex;
 
     /**
-     * @param echo the directory of the batch before, if it is to be repeated; else empty
+     * @param echo the previous batch's directory, or an empty buffer if it is not echoed
      */
     BatchDirectory(ByteBuffer echo) {
         bytes.put(echo);
         echoBytes = bytes.position();
     }
 
-    /** Whether a directory of this size is repeated in the next batch. */
+    /**
+     * Returns whether the next batch repeats a directory of this size.
+     */
     static boolean isEchoed(int directoryBytes) {
         return directoryBytes <= MOST_ECHOED_BYTES;
     }
 
-    /** Its size when this record is added. */
+    /**
+     * Returns the size that the directory would have with the record added.
+     */
     int bytesWith(Listed record) {
         return bytes() + RECORD_BYTES + (continuesRun(record) ? 0 : RUN_BYTES);
     }
@@ -79,14 +84,15 @@ final class BatchDirectory {
         runCount++;
         bytes.putInt(runAt + RUN_COUNT_AT, runCount);
         bytes.putInt(record.length()).putInt(record.checksum());
-        // No entry continues a run of another kind: an entry's index is at least 1, so this can't
-        // be it.
+        // Entry indexes start at 1, so 0 prevents an entry from continuing a run of another kind.
         nextIndex = record.kind() == RecordKind.ENTRY ? record.index() + 1 : 0;
         runGroup = record.group();
         runTerm = record.term();
     }
 
-    /** The ending of a batch: echo, directory and foot, to be read once. */
+    /**
+     * Returns the batch's trailer: echo, directory and footer. Valid until the next change.
+     */
     ByteBuffer withFoot(BatchHead batch) {
         reserve(BatchHead.FOOT_BYTES);
         ByteBuffer ending = bytes.duplicate();
@@ -94,12 +100,16 @@ final class BatchDirectory {
         return ending.flip();
     }
 
-    /** What was added, to be read. */
+    /**
+     * Returns the encoded directory without the echo.
+     */
     ByteBuffer listed() {
         return bytes.slice(echoBytes, bytes());
     }
 
-    /** Its size, without the echo before it. */
+    /**
+     * Returns the size without the echo.
+     */
     int bytes() {
         return bytes.position() - echoBytes;
     }
@@ -108,7 +118,9 @@ final class BatchDirectory {
         return echoBytes;
     }
 
-    /** Begins the next batch's, with this one as its echo. */
+    /**
+     * Starts the next batch's directory, with this one as its echo if it is small enough.
+     */
     void next() {
         if (isEchoed(bytes())) {
             bytes.flip().position(echoBytes);
@@ -151,7 +163,6 @@ final class BatchDirectory {
             return left > 0 || bytes.hasRemaining();
         }
 
-        /** What the directory says of the next record. */
         RecordHead next() throws Damage {
             if (left == 0) {
                 group = bytes.getLong();

@@ -5,20 +5,18 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the last bytes of a batch say, read by themselves: of a batch that isn't whole any more,
- * echo and directory may still be. The layout is {@link BatchHead}'s.
- *
- * @param number the batch's
- * @param echo the directory of the batch before, if it is repeated here; else empty
- * @param directory the batch's own
+ * The trailer of a batch, parsed on its own: echo and directory may be intact when the rest is corrupt. {@link BatchHead} documents the layout.
+ * @param number the batch number
+ * @param echo the previous batch's directory, or empty if it is not echoed
+ * @param directory this batch's directory
  */
 record BatchFoot(long number, ByteBuffer echo, ByteBuffer directory) {
     private static final int MAGIC = 0x42454e44;
 
     /**
-     * @param data the batch's data, with anything where its blocks are damaged
-     * @param segment the sequence number of the segment that it stands in
-     * @return null when the ending isn't as it was written
+     * Parses the trailer, or returns null if it is corrupt.
+     * @param data the batch's data, with arbitrary bytes for corrupt blocks
+     * @param segment the sequence number of the containing segment
      */
     static @Nullable BatchFoot read(ByteBuffer data, long segment) {
         int footAt = data.limit() - BatchHead.FOOT_BYTES;

@@ -4,8 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * What stands at the beginning of a batch's data, and in part once more at its end, so that each is
- * found when the other is lost. A batch is what one sync makes durable.
+ * The header of a batch, the unit that one sync makes durable. The footer repeats part of it, so that either is usable when the other is corrupt.
  *
  * <pre>
  *   head                                   foot, the last 40 data bytes
@@ -23,14 +22,15 @@ import java.util.zip.CRC32C;
  *  56       the records
  * </pre>
  *
- * @param blocks how many blocks the batch fills
- * @param segment sequence number of the segment that it is in
- * @param number counts the batches of the whole log from 1, without a gap
- * @param previous where the batch before it begins
- * @param records how many records it holds
- * @param recordBytes the bytes of all records, which stand one behind the other
- * @param echoBytes the bytes of the previous batch's directory, repeated before this one's
- * @param directoryBytes the bytes of the directory without the foot
+ *
+ * @param blocks the number of blocks in the batch
+ * @param segment the sequence number of the containing segment
+ * @param number the batch number, consecutive from 1 across all segments
+ * @param previous the location of the previous batch
+ * @param records the number of records
+ * @param recordBytes the total size of the records, which are contiguous
+ * @param echoBytes the size of the previous batch's directory, repeated before this batch's
+ * @param directoryBytes the size of the directory, without the footer
  */
 record BatchHead(
         int blocks,
@@ -46,7 +46,9 @@ record BatchHead(
     private static final int MAGIC = 0x42544348;
     private static final int FOOT_MAGIC = 0x42454e44;
 
-    /** Puts the head at the buffer's position. */
+    /**
+     * Writes the header at the buffer's position.
+     */
     void putTo(ByteBuffer to) {
         int start = to.position();
         to.putInt(MAGIC).putInt(blocks).putLong(segment).putLong(number);
@@ -55,7 +57,9 @@ record BatchHead(
         to.putInt(checksum(to, start, to.position()));
     }
 
-    /** Puts the foot behind echo and directory, which fill the buffer up to its position. */
+    /**
+     * Appends the footer to a buffer that holds exactly the echo and the directory.
+     */
     void putFootTo(ByteBuffer to) {
         to.putInt(FOOT_MAGIC).putInt(blocks).putLong(segment).putLong(number);
         to.putInt(records).putInt(echoBytes).putInt(directoryBytes);
@@ -63,8 +67,7 @@ record BatchHead(
     }
 
     /**
-     * Reads the head of the batch that {@code data} holds, with nothing before it and nothing
-     * behind it.
+     * Reads the header and verifies the footer. {@code data} must hold exactly one batch.
      */
     static BatchHead read(ByteBuffer data) throws Damage {
         BatchHead head = readWithoutFoot(data);
@@ -72,7 +75,9 @@ record BatchHead(
         return head;
     }
 
-    /** The same of a batch whose ending may be damaged. */
+    /**
+     * Reads the header of a batch whose trailer may be corrupt.
+     */
     static BatchHead readWithoutFoot(ByteBuffer data) throws Damage {
         ByteBuffer from = data.duplicate().position(0);
         int magic = from.getInt();
@@ -91,19 +96,21 @@ record BatchHead(
                         from.getInt(),
                         from.getInt());
         if (magic != MAGIC || from.getInt() != checksum(data, 0, BYTES - Integer.BYTES)) {
-            throw new Damage("the batch's head fails its checksum");
+            throw new Damage("the batch header fails its checksum");
         }
         long filled = (long) BYTES + head.recordBytes + head.endingBytes();
         if (head.recordBytes < 0
                 || head.echoBytes < 0
                 || head.directoryBytes < 0
                 || filled > data.limit()) {
-            throw new Damage("the batch's parts take " + filled + " bytes, it has " + data.limit());
+            throw new Damage("the batch's parts take " + filled + " bytes, but it has only " + data.limit());
         }
         return head;
     }
 
-    /** In which segment the batch was written whose first block's data this is; 0 if in none. */
+    /**
+     * Returns the segment number in a batch's first block, or 0 if there is no valid header.
+     */
     static long segmentIn(ByteBuffer firstBlock) {
         boolean whole =
                 firstBlock.getInt(0) == MAGIC
@@ -112,7 +119,9 @@ record BatchHead(
         return whole ? firstBlock.getLong(2 * Integer.BYTES) : 0;
     }
 
-    /** The previous batch's directory, as this one's data repeats it. */
+    /**
+     * Returns this batch's copy of the previous batch's directory.
+     */
     ByteBuffer echo(ByteBuffer data) {
         return data.slice((int) (data.limit() - endingBytes()), echoBytes);
     }
@@ -121,7 +130,6 @@ record BatchHead(
         return (long) echoBytes + directoryBytes + FOOT_BYTES;
     }
 
-    /** The directory in a batch's data. */
     ByteBuffer directory(ByteBuffer data) {
         return data.slice(data.limit() - FOOT_BYTES - directoryBytes, directoryBytes);
     }
@@ -142,7 +150,7 @@ record BatchHead(
                                         (int) (data.limit() - endingBytes()),
                                         data.limit() - Integer.BYTES);
         if (!same) {
-            throw new Damage("the batch's foot differs from its head or fails its checksum");
+            throw new Damage("the batch footer differs from the header or fails its checksum");
         }
     }
 

@@ -1,16 +1,15 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Where a batch begins.
- *
- * @param segment the segment's sequence number; 0 before the first batch
- * @param block the block's number in the segment; 0 before the first batch
+ * The start of a batch. Both fields are 0 before the first batch.
+ * @param segment the segment's sequence number
+ * @param block the block number within the segment
  */
 record BatchPlace(long segment, int block) {
     static final BatchPlace NONE = new BatchPlace(0, 0);
 
     @Override
     public String toString() {
-        return segment == 0 ? "the log's beginning" : Segment.name(segment) + " block " + block;
+        return segment == 0 ? "the start of the log" : Segment.name(segment) + " block " + block;
     }
 }

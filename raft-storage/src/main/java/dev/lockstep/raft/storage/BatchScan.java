@@ -4,7 +4,9 @@ import dev.lockstep.raft.model.Fault;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Walks the batches of all segments in order, and hands each one's records to the replay. */
+/**
+ * Scans the batches of all segments in order and passes them to {@link Replay}.
+ */
 final class BatchScan {
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
@@ -15,11 +17,13 @@ final class BatchScan {
     private long nextNumber = 1;
     private BatchPlace last = BatchPlace.NONE;
 
-    /** The last batch's, which the next one repeats; empty when it doesn't. */
+    /**
+     * The last batch's directory if the next batch echoes it, otherwise empty.
+     */
     private byte[] directory = new byte[0];
 
     /**
-     * @param damaged told of each segment in which something isn't whole
+     * @param damaged collects the segments in which corruption is found
      */
     BatchScan(Disk disk, Replay replay, DamagedSegments damaged) {
         this.disk = disk;
@@ -27,26 +31,27 @@ final class BatchScan {
         this.lost = new LostBatches(disk, replay, damaged);
     }
 
-    /** The number that the next batch will have. */
     long nextNumber() {
         return nextNumber;
     }
 
-    /** Where the last intact batch begins. */
+    /**
+     * Returns the location of the last intact batch.
+     */
     BatchPlace last() {
         return last;
     }
 
-    /** The directory of the last intact batch, if the next one is to repeat it; else empty. */
+    /**
+     * Returns the directory that the next batch must echo, which may be empty.
+     */
     ByteBuffer lastDirectory() {
         return ByteBuffer.wrap(directory);
     }
 
     /**
-     * Replays the intact batches of the reader's segment, and remembers where others are between
-     * them: whatever stands before the beginning of a batch was synced.
-     *
-     * @return the block behind the last of them
+     * Replays the intact batches of the reader's segment and records the corrupt ranges between them. Everything before the start of a batch was synced, so those ranges cannot be torn writes.
+     * @return the block after the last intact batch
      */
     int run(SegmentReader reader) throws IOException {
         int at = 1;
@@ -72,16 +77,17 @@ final class BatchScan {
         return at;
     }
 
-    /** Something was synced there and isn't whole any more. */
+    /**
+     * Records a range of blocks that was synced and is now corrupt.
+     */
     void lose(SegmentReader reader, int from, int until) throws IOException {
         lost.add(SalvagedBatch.read(reader, from, until));
     }
 
     /**
-     * The log ends here.
-     *
-     * @param isRotOnly whether the last that isn't whole is rot where no batch ever stood
-     * @return whether all that stood in what isn't whole is known, or lost by name
+     * Resolves the remaining corrupt ranges at the end of the log.
+     * @param isRotOnly whether the last range is corruption in blocks that never held a batch
+     * @return whether every record in those ranges was recovered or at least identified
      */
     boolean end(boolean isRotOnly) throws IOException {
         if (isRotOnly && lost.count() == 1) {
@@ -114,8 +120,7 @@ final class BatchScan {
     }
 
     /**
-     * Whether all blocks of a batch are at {@code first}, as they were written; then {@link #data}
-     * holds it.
+     * Returns whether an intact batch starts at {@code first}; if so, {@link #data} holds it.
      */
     private boolean isIntactBatch(SegmentReader reader, int first) throws IOException {
         if (reader.state(first) != Blocks.State.INTACT || !reader.beginsBatch(first)) {
@@ -144,7 +149,7 @@ final class BatchScan {
         BatchHead head = BatchHead.read(data);
         if (head.segment() != segment.sequence()
                 || head.blocks() != data.limit() / Blocks.DATA_BYTES) {
-            throw new Damage("this batch was written for another place: " + head);
+            throw new Damage(head + " was written for another location");
         }
         if (lost.isEmpty()) {
             follow(head, segment, at);
@@ -160,20 +165,22 @@ final class BatchScan {
         nextNumber++;
     }
 
-    /** Nothing is lost since the batch before; as far as that is known. */
+    /**
+     * Checks that a batch follows the previous one when no corruption lies between them.
+     */
     private void follow(BatchHead head, Segment segment, int at) throws Damage {
         boolean beginsSegment = at == 1 && segment.sequence() > 1;
         if (beginsSegment && last.equals(BatchPlace.NONE)) {
-            return; // those before it were freed
+            return; // earlier segments were freed
         }
         if (head.number() != nextNumber || !head.previous().equals(last)) {
             String what =
-                    "batch " + nextNumber + " should be here, behind " + last + "; this is " + head;
+                    "expected batch " + nextNumber + " after " + last + ", but found " + head;
             if (!beginsSegment) {
                 throw new Damage(what);
             }
-            // Another open found other batches before it: it read some badly that are read now, or
-            // some are gone. It knew what the checkpoint says that begins here.
+            // The process that wrote this segment saw different batches before it: it misread some,
+            // or some have vanished since. The checkpoint that starts here records what it knew.
             replay.lostUnknown(
                     new Loss(
                             Fault.Code.LOG_CORRUPT,
@@ -187,18 +194,18 @@ final class BatchScan {
                             false));
         } else if (!head.echo(data).equals(ByteBuffer.wrap(directory))) {
             throw new Damage(
-                    "the batch repeats another directory than that of the batch before it");
+                    "the batch's echo differs from the previous batch's directory");
         }
     }
 
     private void resolveLost(BatchHead head, Segment segment) throws IOException {
         if (lost.count() == 1 && head.number() == nextNumber && head.previous().equals(last)) {
-            lost.forget(); // rot where nothing was ever written
+            lost.forget(); // corruption in blocks that were never written
             return;
         }
         boolean isFirst = last.equals(BatchPlace.NONE) && segment.sequence() > 1;
         if (isFirst && lost.isOneAt(head.previous())) {
-            nextNumber = head.number() - 1; // those before it were freed
+            nextNumber = head.number() - 1; // earlier segments were freed
             isFirst = false;
         }
         boolean isKnown = !isFirst && head.number() >= nextNumber;

@@ -7,22 +7,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a replica had to begin anew, as its REPLICA record says:
+ * The reason why a replica was reset with a new incarnation, as stored in its REPLICA record:
  *
  * <pre>
- *   u8   0 when it hasn't, and nothing follows; 1 LOG_CORRUPT, 2 LOG_GAP,
- *        3 SNAPSHOT_CORRUPT, which costs nobody that any more,
- *        4 AMNESIA: the one before it was removed
- *   u64  the last segment that may hold something of the replica before it
- *   u16  bytes of the text
- *   n    what was lost, in UTF-8
+ *   u8   0 not reset, and nothing follows; 1 LOG_CORRUPT; 2 LOG_GAP;
+ *        3 SNAPSHOT_CORRUPT (no longer written); 4 AMNESIA (the previous replica was removed)
+ *   u64  the last segment that may hold data of the previous replica
+ *   u16  length of the text
+ *   n    description of the loss, in UTF-8
  * </pre>
  *
- * @param loss what was lost
- * @param keptUpTo the segments up to this one are kept aside when the log needs them no more
+ * @param loss the data that was lost
+ * @param keptUpTo segments up to this one are quarantined instead of deleted
  */
 record BeganAnew(Loss loss, long keptUpTo) {
-    /** More than any takes. */
+    /**
+     * An upper bound on the encoded size.
+     */
     static final int MOST_BYTES = 1 + Long.BYTES + Short.BYTES + 3 * Loss.MOST_CHARS;
 
     private static final List<Fault.Code> CODES =
@@ -48,7 +49,7 @@ record BeganAnew(Loss loss, long keptUpTo) {
             return null;
         }
         if (code < 1 || code > CODES.size()) {
-            throw new Damage("a replica began anew for reason " + code + ", which is unknown");
+            throw new Damage("unknown replica reset reason " + code);
         }
         long keptUpTo = from.getLong();
         byte[] text = new byte[from.getShort() & 0xffff];

@@ -5,8 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A buffer of whole blocks. A block is one sector, the unit that a disk writes as a whole or not at
- * all:
+ * A buffer of whole blocks. A block is one sector, which a disk writes atomically:
  *
  * <pre>
  *   0  u64  generation of the segment's present use
@@ -15,9 +14,7 @@ import java.util.zip.CRC32C;
  *  16       496 bytes of data
  * </pre>
  *
- * The checksum covers generation and place, so a block that was never written, one that was, one
- * left over from an earlier use, one that was written to the wrong place and one that rotted can be
- * told apart.
+ *  The checksum covers the generation and the block number. This distinguishes an intact block from one that is unwritten, left over from an earlier use of the file, misdirected or corrupt.
  */
 final class Blocks {
     static final int BYTES = 512;
@@ -28,25 +25,28 @@ final class Blocks {
     private static final int ORDER_AT = 12;
     private static final int FIRST = 1 << 31;
 
-    /** What a mark begins with instead of a generation; zeros follow. */
+    /**
+     * Replaces the generation in a marked block. The rest of the block is zero.
+     */
     private static final long MARK = 0xffL << 56;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(BYTES).asReadOnlyBuffer();
 
-    /** What a block's bytes say of its past. */
     enum State {
-        /** Not written in this generation: all zeros, or whole and of another generation. */
+        /**
+         * Not written in this generation: all zeros, or valid with another generation.
+         */
         BLANK,
         /**
-         * Blank, but for the {@link #mark} that stays until the rest of a torn batch is wiped, or
-         * longer where a disk failed then.
+         * Blank except for the {@link #mark}, which stays until the rest of a torn batch is erased, or longer if the disk failed at that point.
          */
         MARKED,
-        /** Written in this generation, and still as it was written. */
+        /**
+         * Written in this generation and unchanged.
+         */
         INTACT,
         /**
-         * Neither: a disk doesn't write parts of a sector, so these bytes changed after they were
-         * written.
+         * Changed after it was written. A crash cannot cause this, as sector writes are atomic.
          */
         ROTTEN
     }
@@ -55,7 +55,9 @@ final class Blocks {
     private final ByteBuffer window;
     private final CRC32C crc = new CRC32C();
 
-    /** What {@link #judge} found of the first blocks; of how many, and as whose. */
+    /**
+     * The states cached by {@link #judge}, valid for the arguments in the next three fields.
+     */
     private State[] judged = {};
 
     private int judgedCount;
@@ -75,23 +77,31 @@ final class Blocks {
         return new Blocks(Buffers.allocate(count * BYTES));
     }
 
-    /** How many blocks the buffer has room for. */
+    /**
+     * Returns the capacity in blocks.
+     */
     int count() {
         return bytes.capacity() / BYTES;
     }
 
-    /** The first {@code count} blocks, for a read or write. */
+    /**
+     * Returns a view of the first {@code count} blocks for I/O, and drops the cached states.
+     */
     ByteBuffer first(int count) {
         judgedCount = 0;
         return bytes.duplicate().clear().limit(count * BYTES);
     }
 
-    /** How many blocks {@code dataBytes} fill. */
+    /**
+     * Returns the number of blocks needed for {@code dataBytes}.
+     */
     static int needed(int dataBytes) {
         return (dataBytes + DATA_BYTES - 1) / DATA_BYTES;
     }
 
-    /** Where in a file the data byte {@code dataAt} stands, counted from the data of block 0. */
+    /**
+     * Converts an offset in a segment's data bytes, counted from block 0, to a file offset.
+     */
     static long fileOffset(long dataAt) {
         return dataAt / DATA_BYTES * BYTES + HEAD_BYTES + dataAt % DATA_BYTES;
     }
@@ -135,11 +145,10 @@ final class Blocks {
     }
 
     /**
-     * Completes a block whose data is in place.
-     *
-     * @param at the block's place in this buffer
-     * @param number its place in the file
-     * @param following how many blocks of its batch come after it
+     * Writes the header of a block whose data is complete.
+     * @param at the block's index in this buffer
+     * @param number its number in the file
+     * @param following the number of blocks after it in its batch
      */
     void seal(int at, long generation, int number, int following, boolean first) {
         int offset = at * BYTES;
@@ -150,9 +159,8 @@ final class Blocks {
     }
 
     /**
-     * Finds out the {@link #state} of the first blocks, so that whoever asks for it next needn't.
-     *
-     * @param from the first one's place in the file
+     * Computes and caches the {@link #state} of the first {@code count} blocks.
+     * @param from the first block's number in the file
      */
     void judge(int count, long generation, int from) {
         if (judged.length < count) {
@@ -167,8 +175,8 @@ final class Blocks {
     }
 
     /**
-     * @param at the block's place in this buffer
-     * @param number its place in the file
+     * @param at the block's index in this buffer
+     * @param number its number in the file
      */
     State state(int at, long generation, int number) {
         boolean isJudged =
@@ -195,13 +203,17 @@ final class Blocks {
         return stamp == generation ? State.INTACT : State.BLANK;
     }
 
-    /** Makes a block of this buffer look never written. */
+    /**
+     * Zeroes a block, so that it reads as never written.
+     */
     void wipe(int at) {
         judgedCount = 0;
         bytes.put(at * BYTES, ZEROS, 0, BYTES);
     }
 
-    /** Makes a block of this buffer show that wiping has begun, and may not be done. */
+    /**
+     * Turns a block into the marker which shows that erasing a torn batch may be incomplete.
+     */
     void mark(int at) {
         wipe(at);
         bytes.putLong(at * BYTES, MARK);
@@ -219,7 +231,9 @@ final class Blocks {
         return bytes.getInt(at * BYTES + ORDER_AT) & ~FIRST;
     }
 
-    /** Puts the data of one block behind what the target holds. */
+    /**
+     * Appends one block's data to the target.
+     */
     void dataTo(int at, ByteBuffer target) {
         int behind = target.position();
         target.put(behind, bytes, at * BYTES + HEAD_BYTES, DATA_BYTES);

@@ -11,7 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** How the model's values are laid out in record bodies and in the identity file. */
+/**
+ * Encodes model values in record bodies and in the identity and peers files.
+ */
 final class Bodies {
     private Bodies() {}
 
@@ -23,7 +25,9 @@ final class Bodies {
         return new UUID(from.getLong(), from.getLong());
     }
 
-    /** u8 length, then the name; names are ASCII by their own rule. */
+    /**
+     * Writes a u8 length and the name. Names are always ASCII.
+     */
     static void putName(ByteBuffer to, String name) {
         byte[] ascii = name.getBytes(StandardCharsets.US_ASCII);
         to.put((byte) ascii.length).put(ascii);
@@ -43,7 +47,9 @@ final class Bodies {
         return new LogPosition(from.getLong(), from.getLong());
     }
 
-    /** u8 0 or 1, then the replica that got the vote. */
+    /**
+     * Writes u8 0 for no vote, or u8 1 and the replica voted for.
+     */
     static void putVote(ByteBuffer to, @Nullable ReplicaId vote) {
         to.put((byte) (vote == null ? 0 : 1));
         if (vote != null) {

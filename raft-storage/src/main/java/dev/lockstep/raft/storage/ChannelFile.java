@@ -12,11 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file through two channels, one for writes and one for reads: an interrupt of a thread that
- * reads closes the channel under it, for everyone, and must not take the log's writer along. The
- * reading one is opened again then. What is large and lies aligned in memory may go past the page
- * cache, through a third one, where the file system has that and {@link LargeWrites} finds it
- * faster.
+ * A file with separate channels for writing and reading. Interrupting a reader closes its channel for all threads, and that must not affect the log writer; the read channel is reopened.
+ *
+ * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it and {@link LargeWrites} measures it as faster.
  */
 final class ChannelFile implements Disk.File {
     private final Path path;
@@ -28,7 +26,9 @@ final class ChannelFile implements Disk.File {
     private @Nullable DirectChannel direct;
     private boolean pastCache;
 
-    /** How many bytes could go either way since the last sync, in one write; 0 for several. */
+    /**
+     * Bytes eligible for direct I/O in the only write since the last sync; 0 after several.
+     */
     private long largeBytes;
 
     private long writtenFromNanos;
@@ -55,7 +55,6 @@ final class ChannelFile implements Disk.File {
         }
     }
 
-    /** One that can't be written. */
     static ChannelFile openToRead(Path path) throws IOException {
         FileChannel reads = FileChannel.open(path, StandardOpenOption.READ);
         return new ChannelFile(path, new LargeWrites(), reads, reads);
@@ -81,7 +80,7 @@ final class ChannelFile implements Disk.File {
                 try {
                     target.position(start);
                     return readFully(channel, target, position);
-                } catch (ClosedChannelException e) { // by an interrupt of this thread or another
+                } catch (ClosedChannelException e) { // this or another reader was interrupted
                     interrupted |= Thread.interrupted();
                     reopen(channel);
                 } catch (IOException e) {
@@ -139,7 +138,9 @@ final class ChannelFile implements Disk.File {
         source.limit(end);
     }
 
-    /** Opened when there is something for it: most files never are written so. */
+    /**
+     * Opens the direct channel lazily, because most files never need it.
+     */
     private synchronized @Nullable DirectChannel directWrites() throws IOException {
         if (closed) {
             throw new ClosedChannelException();
@@ -152,14 +153,16 @@ final class ChannelFile implements Disk.File {
     }
 
     /**
-     * What failed there was written through the cache, so it is the sync that tells of the disk.
+     * The failed write was repeated through the page cache, so the sync reports any disk error.
      */
     private synchronized void giveUpDirectWrites(DirectChannel channel) throws IOException {
         direct = null;
         channel.close();
     }
 
-    /** For tests, which have no file system that is found out so late. */
+    /**
+     * Lets tests simulate a file system that rejects direct I/O only at the first write.
+     */
     synchronized void writeLargeOnesThrough(DirectChannel channel) {
         directTried = true;
         direct = channel;
@@ -167,8 +170,8 @@ final class ChannelFile implements Disk.File {
 
     @Override
     public void sync() throws IOException {
-        // Without metadata: size and block map of a segment were synced when it was made, and of a
-        // growing file fdatasync writes what is needed to find its bytes again.
+        // fdatasync is enough. A segment's size and block map were synced at its creation, and for
+        // a growing file fdatasync writes the metadata needed to read the data back.
         writes.force(false);
         if (largeBytes > 0) {
             largeWrites.took(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);

@@ -20,28 +20,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes forward the few entries that keep old segments from being freed, such as those of groups
- * that have gone quiet (log cleaning, §5.3.1). A copy takes the place of its original once it is
- * durable; only then can the original's segment go.
+ * Copies the few live entries that pin old segments, such as those of idle groups, to the end of the log (log cleaning, §5.3.1). A copy replaces its original once it is durable. Only then can the old segment be freed.
  *
- * <p>It does so where little of the first segments is entries that are still needed, so the bytes
- * that it writes are a small part of those that were written before; and a little with each sync,
- * so that no sync takes much longer. Called by the log's writer.
+ * <p>To limit write amplification, only segments with little live data are cleaned. To limit latency, each sync copies a small amount. Runs on the log writer thread.
  */
 final class Cleaner {
     private static final Logger LOG = LoggerFactory.getLogger(Cleaner.class);
     private static final int STEP_BYTES = 256 << 10;
 
-    /** Of a full log, or a segment, if those are smaller. */
+    /**
+     * The step size when the log is full, unless a segment is smaller.
+     */
     private static final int MOST_FULL_STEP_BYTES = 8 << 20;
 
-    /** So much of old segments is rather copied than that its groups are asked for snapshots. */
+    /**
+     * Up to one part in this many of the old segments is copied instead of snapshotted.
+     */
     private static final int COPIED_PART = 8;
 
-    /** To look through the indexes of thousands of groups takes as long as some syncs. */
+    /**
+     * Scanning the indexes of thousands of groups takes as long as several syncs.
+     */
     private static final int SYNCS_TO_ASK_AGAIN = 64;
 
-    /** Each of them may be a read of its own. */
+    /**
+     * Limits a step, because each entry may need a separate read.
+     */
     private static final int STEP_ENTRIES = 1024;
 
     private final Replicas replicas;
@@ -53,44 +57,53 @@ final class Cleaner {
     private final RecordDraft draft = new RecordDraft();
 
     /**
-     * What a full log copies with one sync, for which acknowledgements of all groups wait; and so
-     * much of what stands in the first segments is copied before they are freed, unless one of them
-     * holds more: so that the log grows by little before it shrinks, and indexes aren't looked
-     * through for each of many segments with next to nothing in them.
+     * The bytes that a full log copies per sync, which delays the acknowledgements of all groups. Also the live bytes per stage, unless one segment holds more. Stages keep the log from growing much before it shrinks, and avoid an index scan for every nearly empty segment.
      */
     private final int fullStepBytes;
 
-    /** The last segment to be freed; 0 for none. */
+    /**
+     * The last segment to free, or 0 for none.
+     */
     private long target;
 
     /**
-     * Segments up to this one, at most the target, are being emptied or were; those behind it come
-     * when the copies are durable.
+     * The last segment of the current stage, at most the target. The next stage starts when the copies are durable.
      */
     private long stage;
 
-    /** Who may have entries there. */
+    /**
+     * The replicas that may have entries in the current stage.
+     */
     private final ArrayDeque<ReplicaLog> pinning = new ArrayDeque<>();
 
-    /** Those of the first of them are copied up to here. */
+    /**
+     * The next index to copy for the first pinning replica.
+     */
     private long next;
 
-    /** The segment that was written to when segments were last looked through. */
+    /**
+     * The active segment at the last {@link #plan}.
+     */
     private long plannedIn;
 
-    /** The segment that was written to when groups were last named. */
+    /**
+     * The active segment when snapshots were last requested.
+     */
     private long askedIn;
 
-    /** How many syncs ago that was, while the log is full. */
+    /**
+     * Syncs since that request, counted while the log is full.
+     */
     private int syncsSince;
 
     /**
-     * The last entry of each replica that was given up while the log is open. Its state machine may
-     * hold it, and a snapshot would: then nothing is lost with it.
+     * Each replica's last entry that was marked lost since the log was opened. If the state machine has applied it, a snapshot makes the loss harmless.
      */
     private final Map<ReplicaLog, Long> givenUp = new LinkedHashMap<>();
 
-    /** Written, and not known to be durable. */
+    /**
+     * Copies that are written but not yet known to be durable.
+     */
     private final List<Copy> copies = new ArrayList<>();
 
     private record Copy(EntryIndex index, LogPosition entry, long place, int length) {}
@@ -111,7 +124,9 @@ final class Cleaner {
         this.fullStepBytes = (int) Math.min(MOST_FULL_STEP_BYTES, bound.segmentBytes());
     }
 
-    /** Looks for segments that are worth it. To be called when entries were dropped. */
+    /**
+     * Selects the segments worth cleaning. Call it after entries were dropped.
+     */
     void plan() {
         plannedIn = writer.segment().sequence();
         int part = bound.cleanedPart(segments.bytes());
@@ -132,7 +147,9 @@ final class Cleaner {
         }
     }
 
-    /** Takes up the next segments with entries, up to the target. */
+    /**
+     * Selects the next segments to empty, up to the target.
+     */
     private void beginStage() {
         long from = stage;
         long bytes = 0;
@@ -155,12 +172,16 @@ final class Cleaner {
         }
     }
 
-    /** Whether there is more to be copied than the last call of {@link #copy} did. */
+    /**
+     * Returns whether {@link #copy} has work left.
+     */
     boolean hasMore() {
         return stage < target || !pinning.isEmpty();
     }
 
-    /** Writes the next copies, behind all that was appended. */
+    /**
+     * Appends the next step's copies to the log.
+     */
     void copy() throws IOException {
         if (writer.segment().sequence() != plannedIn) {
             plan();
@@ -185,7 +206,7 @@ final class Cleaner {
                 try {
                     place = writer.writeEntry(draft.entry(replica.key(), entry));
                 } catch (DiskFullException e) {
-                    return; // the same ones are copied again when there is room
+                    return; // retried when space is available
                 }
                 copies.add(new Copy(replica.index(), entry.position(), place, draft.length()));
                 bytes -= draft.length();
@@ -198,7 +219,9 @@ final class Cleaner {
         }
     }
 
-    /** What was given up may be worth it now: an entry that can't be copied keeps nothing more. */
+    /**
+     * Discards the plan, because entries that cannot be copied no longer pin their segments.
+     */
     void beginAnew() {
         target = 0;
         stage = 0;
@@ -206,17 +229,16 @@ final class Cleaner {
         pinning.clear();
     }
 
-    /** No segment behind one that stays can be freed, so nothing in them is worth a copy. */
+    /**
+     * Segments are freed in order, so cleaning those after a pinned one gains nothing.
+     */
     private void giveUp() {
         stage = target;
         pinning.clear();
     }
 
     /**
-     * Who should take a snapshot: whose entries fill the older half of a log that comes near its
-     * bound, who has most there first; named once a segment, or again and again while it is full;
-     * or where the disk is full, since what is freed is used again. And once a segment who had an
-     * entry given up.
+     * Returns the groups that should take a snapshot: those with an entry marked lost and, if the log is near its limit or the disk is full, those that fill its older half, largest first. Freed segments are reused, so this helps on a full disk too. Groups are reported once per segment, and periodically while the log is full.
      */
     List<GroupId> crowding(boolean diskFull) {
         long current = writer.segment().sequence();
@@ -235,7 +257,7 @@ final class Cleaner {
         List<Segment> old = segments.before(current);
         if (crowded && !old.isEmpty()) {
             List<Segment> half = old.subList(0, old.size() / 2 + 1);
-            // Who has most there may be unable to take one: then it is up to all the others.
+            // The largest group may be unable to take a snapshot, so a full log asks all of them.
             groups.addAll(whoFills(half, diskFull || full ? 0 : fileBytes(half) / COPIED_PART));
         }
         return List.copyOf(groups);
@@ -246,8 +268,7 @@ final class Cleaner {
     }
 
     /**
-     * @param left so many bytes may stay there: thousands of groups that have gone quiet with an
-     *     entry each would else take a snapshot each, and the one that fills the log would wait
+     * @param left the bytes that may remain. Without this allowance, thousands of idle groups with one entry each would take snapshots and delay the group that fills the log
      */
     private List<GroupId> whoFills(List<Segment> half, long left) {
         long last = half.get(half.size() - 1).sequence();
@@ -272,14 +293,15 @@ final class Cleaner {
 
     private record Share(GroupId group, long bytes) {}
 
-    /** Those that were named are named again, though they are where they were. */
+    /**
+     * Makes {@link #crowding} report groups again within the same segment.
+     */
     void askAgain() {
         askedIn = 0;
     }
 
     /**
-     * Entries that can't be read stay where they are; whoever needs them is told. But where the log
-     * has had no more room, one that was read and isn't what was written is given up.
+     * Reads entries to copy. An unreadable entry stays in place, and its readers get the error. Once the log has run out of space, an entry that was read and found corrupt is marked lost instead.
      */
     private List<Entry> read(ReplicaLog replica, Selection oldest) {
         try {
@@ -292,41 +314,42 @@ final class Cleaner {
                 givenUp.put(replica, oldest.index(0));
                 replica.lose(oldest.index(0), new Loss(why.code(), why.message(), false));
                 LOG.warn(
-                        "entry {} of group '{}' is known by its position only until a copy comes from another member: {}",
+                        "Entry {} of group '{}' is corrupt and unavailable until " + "another member supplies a copy: {}",
                         oldest.index(0),
                         replica.group(),
                         why);
                 return List.of();
             }
             return leave(replica, oldest, e);
-        } catch (OutOfMemoryError e) { // all groups' log needn't end for want of a buffer
+        } catch (OutOfMemoryError e) { // a failed allocation must not stop the shared log
             return leave(replica, oldest, e);
         }
     }
 
     private static List<Entry> leave(ReplicaLog replica, Selection oldest, Throwable why) {
         LOG.warn(
-                "entries of group '{}' from {} on can't be written forward, so no segment before theirs is freed: {}",
+                "Cannot copy the entries of group '{}' from index {} forward, so " + "their segment and later ones cannot be freed: {}",
                 replica.group(),
                 oldest.index(0),
                 why.toString());
         return List.of();
     }
 
-    /** Whether something was copied that isn't known to be durable. */
+    /**
+     * Returns whether any copies still await {@link #settle}.
+     */
     boolean hasCopies() {
         return !copies.isEmpty();
     }
 
     /**
-     * All that was written is durable.
-     *
+     * Points the indexes at the copies. Call it only when everything written is durable.
      * @return whether segments may have become free
      */
     boolean settle() {
         for (Copy copy : copies) {
             LogPosition entry = copy.entry();
-            // Where there was no room for the sync, other changes may have come before this.
+            // If a full disk delayed the sync, the entry may have been dropped since.
             if (copy.index().contains(entry.term(), entry.index())) {
                 copy.index().relocate(entry.index(), copy.place(), copy.length());
             }

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Bytes that don't say what they must. Whoever knows file and offset turns it into a named fault.
+ * Signals invalid stored bytes. A caller that knows the file and offset turns it into a fault.
  */
 final class Damage extends Exception {
     private static final long serialVersionUID = 1;
@@ -10,7 +10,9 @@ final class Damage extends Exception {
         super(what, null, false, false);
     }
 
-    /** The finding; never null, unlike {@link #getMessage}. */
+    /**
+     * Returns the description. Unlike {@link #getMessage}, it is never null.
+     */
     String what() {
         return String.valueOf(getMessage());
     }

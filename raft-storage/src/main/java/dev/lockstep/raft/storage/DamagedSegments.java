@@ -4,16 +4,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The segments in which something was found damaged. While entries are lost they stay, since a
- * later open may read what this one didn't. But one entry of which nobody has a copy must not fill
- * the log for all groups: when there is no more room they are let go, which means that they are set
- * aside, not erased. Known to the log's writer alone, and found anew at each open.
+ * Tracks the segments that contain corruption. They are retained while entries are lost, because a later open may read them correctly. But one unrepairable entry must not fill the log for all groups, so they are released for quarantine when space runs out. Rebuilt at each open and used only by the log writer thread.
  */
 final class DamagedSegments {
     private final LiveBytes live;
     private final TreeSet<Long> sequences = new TreeSet<>();
 
-    /** Also those that are damaged only where nothing was written, which costs nothing. */
+    /**
+     * Includes segments with harmless corruption, such as in blocks that were never written.
+     */
     private final TreeSet<Long> found = new TreeSet<>();
 
     private boolean letGo;
@@ -22,12 +21,13 @@ final class DamagedSegments {
         this.live = live;
     }
 
-    /** Something isn't as it was written there, whatever it turns out to cost. */
+    /**
+     * Records corruption in a segment, whether or not data is lost.
+     */
     void found(long sequence) {
         found.add(sequence);
     }
 
-    /** All of which that was said. */
     Set<Long> found() {
         return found;
     }
@@ -36,7 +36,9 @@ final class DamagedSegments {
         sequences.add(sequence);
     }
 
-    /** From now on the log keeps none of them for the sake of what is lost. */
+    /**
+     * Stops retaining segments for their lost entries.
+     */
     void letGo() {
         letGo = true;
     }
@@ -45,14 +47,18 @@ final class DamagedSegments {
         return letGo;
     }
 
-    /** The first that stays; {@link Long#MAX_VALUE} for none. */
+    /**
+     * Returns the first retained segment, or {@link Long#MAX_VALUE} for none.
+     */
     long firstKept() {
         return letGo || sequences.isEmpty() || !live.anyIsLost()
                 ? Long.MAX_VALUE
                 : sequences.first();
     }
 
-    /** Whether an entry that is lost may have stood there. */
+    /**
+     * Returns whether the segment may contain a lost entry.
+     */
     boolean mayHoldLost(long sequence) {
         return live.anyIsLost() && sequences.contains(sequence);
     }

@@ -10,21 +10,25 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes past the page cache ({@code O_DIRECT}), which saves large writes a copy and the device a
- * burst at the sync. It takes whole units of the file system, from memory that is aligned to them.
- * What it wrote is durable after a sync of the file through any channel, like other writes.
+ * Writes with {@code O_DIRECT}, which saves large writes a copy and spares the device a burst at the sync. It accepts whole file system blocks (units) from aligned memory. The data is durable after a sync through any channel of the file.
  */
 final class DirectChannel implements Closeable {
-    /** Memory that is aligned so suits every file system that direct writes are tried on. */
+    /**
+     * The largest supported unit. Memory with this alignment suits all smaller ones.
+     */
     static final int MOST_UNIT_BYTES = 4096;
 
-    /** Below this the page cache was as fast, or faster. */
+    /**
+     * Below this size the page cache measured at least as fast.
+     */
     static final int LEAST_BYTES = 128 << 10;
 
     private final FileChannel channel;
     private final int unit;
 
-    /** Whether a write has come to an end. */
+    /**
+     * Whether any write has succeeded.
+     */
     private boolean works;
 
     DirectChannel(FileChannel channel, int unit) {
@@ -32,7 +36,9 @@ final class DirectChannel implements Closeable {
         this.unit = unit;
     }
 
-    /** Null where the file system, the device or the platform doesn't do it. */
+    /**
+     * Returns null if the file system, device or platform does not support direct I/O.
+     */
     static @Nullable DirectChannel open(Path path) {
         try {
             long unit = Files.getFileStore(path).getBlockSize();
@@ -46,8 +52,8 @@ final class DirectChannel implements Closeable {
                             StandardOpenOption.WRITE,
                             DirectOption.find());
             try {
-                // Some file systems let it be opened and refuse it later, and a write must not be
-                // what finds that out.
+                // Some file systems accept the option and reject the I/O. Probe with a read, not a
+                // write.
                 int bytes = (int) unit;
                 StagingBuffers.read(channel, ByteBuffer.allocate(bytes), 0);
                 return new DirectChannel(channel, bytes);
@@ -60,7 +66,9 @@ final class DirectChannel implements Closeable {
         }
     }
 
-    /** How many bytes from here on it takes, after {@link #unaligned}; 0 when it isn't worth it. */
+    /**
+     * Returns the bytes to write directly after the {@link #unaligned} ones; 0 if unsuitable.
+     */
     int suited(ByteBuffer source, long position) {
         int unaligned = unaligned(position);
         int whole = (source.remaining() - unaligned) / unit * unit;
@@ -71,16 +79,16 @@ final class DirectChannel implements Closeable {
         return suits ? whole : 0;
     }
 
-    /** How many bytes from here on come before a whole unit. */
+    /**
+     * Returns the distance from the position to the next unit boundary.
+     */
     int unaligned(long position) {
         return (int) (-position & (unit - 1));
     }
 
     /**
-     * Writes all that remains.
-     *
-     * @return false when the first write of all comes to nothing: an empty file doesn't show before
-     *     that it isn't to be written so
+     * Writes all remaining bytes.
+     * @return false if the channel's first write fails without writing anything; the read probe cannot detect missing support on an empty file
      */
     boolean write(ByteBuffer source, long position) throws IOException {
         int start = source.position();

@@ -3,14 +3,13 @@ package dev.lockstep.raft.storage;
 import java.nio.file.OpenOption;
 
 /**
- * The JDK's option to go past the page cache ({@code O_DIRECT}). It is in the module {@code
- * jdk.unsupported}, which newer compilers warn of and a runtime image may lack, so it is looked up.
+ * Looks up the JDK's {@code O_DIRECT} option by reflection. It is in {@code jdk.unsupported}, which causes compiler warnings and may be absent from a runtime image.
  */
 final class DirectOption {
     private DirectOption() {}
 
     /**
-     * @throws UnsupportedOperationException where the JDK has none
+     * @throws UnsupportedOperationException if the JDK lacks the option
      */
     static OpenOption find() {
         try {
@@ -19,7 +18,7 @@ final class DirectOption {
                             .getField("DIRECT")
                             .get(null);
         } catch (ReflectiveOperationException | LinkageError e) {
-            throw new UnsupportedOperationException("this JDK doesn't open files so", e);
+            throw new UnsupportedOperationException("this JDK does not support direct I/O", e);
         }
     }
 }

@@ -17,9 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lock of a directory, held. The system's lock keeps other processes out, and belongs to the
- * process: whichever of its channels of that file is closed, the lock is gone. So a process that
- * holds a directory doesn't open that file again; it knows what it holds.
+ * A held lock on a data directory. An operating system lock belongs to the process, and closing any channel of the file releases it. This class therefore tracks the directories that the process holds and never reopens their lock files.
  */
 final class DirectoryLock implements Closeable {
     static final String FILE = "lock";
@@ -28,17 +26,17 @@ final class DirectoryLock implements Closeable {
     private static final Set<Path> HELD = new HashSet<>();
 
     /**
-     * What was opened when others of this process held the lock who aren't in {@link #HELD}, such
-     * as a copy of this class that another class loader has. Never closed, nor forgotten, since
-     * that closes it too.
+     * Channels opened while code outside {@link #HELD}, such as this class in another class loader, held the lock. They are never closed and stay reachable, since garbage collection would close them too.
      */
     private static final List<Other> OTHERS = new ArrayList<>();
 
     /**
-     * @param key what the system knows the file by; another may stand in its place later
+     * @param key the file system's key for the file, which reveals if it was replaced
      */
     private record Other(Path file, @Nullable Object key, FileChannel channel, boolean shared) {
-        /** Whether they hold it still, which is found out without opening the file again. */
+        /**
+         * Returns whether the other holder still has the lock, without reopening the file.
+         */
         boolean hold(Path wanted) throws IOException {
             if (!file.equals(wanted) || !Files.exists(file) || !Objects.equals(key, keyOf(file))) {
                 return false;
@@ -64,16 +62,16 @@ final class DirectoryLock implements Closeable {
         this.channel = channel;
     }
 
-    /** For who writes; null when anybody else is in the directory. Makes the file. */
+    /**
+     * Locks for writing and creates the lock file. Returns null if the directory is in use.
+     */
     static @Nullable DirectoryLock exclusive(Path directory) throws IOException {
         return take(directory, false, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
     /**
-     * For who reads, in several processes at once; null when somebody of this process is in the
-     * directory, or who writes.
-     *
-     * @throws java.nio.file.NoSuchFileException when no host was ever in it
+     * Locks for reading, which several processes may do at once. Returns null if a writer or this process holds the directory.
+     * @throws java.nio.file.NoSuchFileException if no host has ever used the directory
      */
     static @Nullable DirectoryLock shared(Path directory) throws IOException {
         return take(directory, true, StandardOpenOption.READ);
@@ -118,7 +116,7 @@ final class DirectoryLock implements Closeable {
     public void close() throws IOException {
         synchronized (HELD) {
             if (closed) {
-                return; // somebody else may hold it by now
+                return; // the directory may have a new holder
             }
             closed = true;
             try {

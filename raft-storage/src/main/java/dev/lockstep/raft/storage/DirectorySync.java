@@ -8,9 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Syncs a directory, until that fails once. The system may have forgotten the names that it failed
- * to write, and would say of the next sync that all is well. The directory stays open from the
- * first sync on: a process that has as many files open as it may must not fail to sync for that.
+ * Syncs a directory, and fails permanently after the first failure: the kernel may have dropped the changes and would report success for the next sync. The directory stays open after the first sync, so that running out of file descriptors cannot fail a later one.
  */
 final class DirectorySync implements Closeable {
     private final Path directory;
@@ -20,12 +18,16 @@ final class DirectorySync implements Closeable {
     private @Nullable Opened opened;
     private boolean closed;
 
-    /** Opens the directory. That may fail and be tried again: it writes nothing. */
+    /**
+     * Opens the directory. This writes nothing, so a failure may be retried.
+     */
     interface Opener {
         Opened open() throws IOException;
     }
 
-    /** The directory, open. */
+    /**
+     * An open directory.
+     */
     interface Opened extends Closeable {
         void force() throws IOException;
     }
@@ -35,7 +37,9 @@ final class DirectorySync implements Closeable {
         this.opener = opener;
     }
 
-    /** One after the other: who came while another failed must not be told that all is well. */
+    /**
+     * Syncs. Calls are serialized, so that one concurrent with a failure cannot report success.
+     */
     void run() throws IOException {
         turn.lock();
         try {
@@ -46,7 +50,9 @@ final class DirectorySync implements Closeable {
         }
     }
 
-    /** Waits for who syncs. The directory may be another host's from then on. */
+    /**
+     * Waits for a running sync. Afterwards another host may own the directory.
+     */
     @Override
     public void close() throws IOException {
         turn.lock();
@@ -63,15 +69,12 @@ final class DirectorySync implements Closeable {
 
     private void checkWhole() throws IOException {
         if (closed) {
-            throw new IOException(directory + " isn't synced any more, since its host has stopped");
+            throw new IOException("cannot sync " + directory + ": its host has stopped");
         }
         IOException before = failure;
         if (before != null) {
             throw new IOException(
-                    "an earlier sync of "
-                            + directory
-                            + " failed, so nobody knows which of its files a crash would leave, and"
-                            + " no other sync can tell. Mend the disk and start the host again.",
+                    "an earlier sync of " + directory + " failed. It is unknown which files would survive a crash, and " + "another sync cannot establish that. Repair the disk and restart " + "the host.",
                     before);
         }
     }
@@ -88,17 +91,15 @@ final class DirectorySync implements Closeable {
                     why instanceof IOException known
                             ? known
                             : new IOException(
-                                    "the sync of " + directory + " ended with " + why, why);
+                                    "the sync of " + directory + " failed: " + why, why);
             failure = failed;
             throw failed;
         }
     }
 
     /**
-     * In a thread of its own: an interrupt of this one, which may be the application's, would close
-     * the directory under the sync, and nobody would know what became of it.
-     *
-     * @return why it failed; null when it didn't
+     * Syncs on another thread. The caller may be an application thread, whose interrupt would close the channel and leave the outcome unknown.
+     * @return the failure, or null on success
      */
     private static @Nullable Throwable force(Opened directory) {
         CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -112,7 +113,7 @@ final class DirectorySync implements Closeable {
                     }
                 };
         if (!Helpers.THREADS.writing().test(forcing)) {
-            forcing.run(); // there is no thread to be had
+            forcing.run(); // no thread could be started
         }
         return ended.handle((done, why) -> why).join();
     }

@@ -7,72 +7,78 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * One flat directory, with just the file operations whose crash behaviour this module reasons
- * about. In production it is a directory of the file system; in simulation it loses what wasn't
- * synced.
+ * Provides one flat directory with the file operations whose crash behaviour the storage relies on. In production this is a file system directory; a simulated disk loses unsynced changes in a crash.
  *
- * <p>What changes it ends with a {@link dev.lockstep.raft.model.DiskFullException} when there is no
- * room, or the disk is read-only. Then nothing has changed, but for the bytes that a write was to
- * write, of which any may be written, as after a crash. A sync never ends so, whatever the cause.
+ * <p>A modifying operation throws {@link dev.lockstep.raft.model.DiskFullException} if the disk is full or read-only. Nothing has changed in that case, except that any part of a failed write may have been written, as after a crash. A sync never throws that exception, whatever the cause.
+ *
+ * <p>An implementation must be thread-safe unless its host runs on a single thread, as in simulation.
  */
 public interface Disk {
     /**
-     * How many bytes files may still take, as far as that is known; a write may find less. Where it
-     * isn't known, more than any file takes.
+     * Returns an estimate of the free space in bytes, or {@link Long#MAX_VALUE} if it is unknown. A write may find less.
      */
     default long usableBytes() throws IOException {
         return Long.MAX_VALUE;
     }
 
-    /** Keeps every other process out until closed. */
+    /**
+     * Locks the directory against other processes until the result is closed.
+     * @throws StorageException {@code DIRECTORY_LOCKED} if the directory is in use
+     */
     Closeable lock() throws StorageException, IOException;
 
-    /** The names of all files, sorted. */
+    /**
+     * Returns the names of all files, sorted.
+     */
     List<String> list() throws IOException;
 
     /**
-     * Makes an empty file. It survives a crash only after {@link #syncDirectory}.
-     *
-     * @throws IOException when the name exists
+     * Creates an empty file, which is durable only after {@link #syncDirectory}.
+     * @throws IOException if the file exists
      */
     File create(String name) throws IOException;
 
     /** Opens an existing file for reading and writing. */
     File open(String name) throws IOException;
 
-    /** Opens an existing file for reading, also while the disk is read-only. */
+    /**
+     * Opens an existing file for reading. Works on a read-only disk.
+     */
     default File openToRead(String name) throws IOException {
         return open(name);
     }
 
     /**
-     * Opens an existing file to read what is on the disk, and not what the system still holds of it
-     * in memory, where it can be told to.
+     * Opens an existing file for verification. Reads bypass the page cache where the platform supports it.
      */
     default File openToProve(String name) throws IOException {
         return openToRead(name);
     }
 
     /**
-     * Renames, replacing the target as one step. Survives a crash only after {@link
-     * #syncDirectory}.
+     * Renames a file, replacing the target atomically. Durable only after {@link #syncDirectory}.
      */
     void rename(String from, String to) throws IOException;
 
-    /** Survives a crash only after {@link #syncDirectory}. */
+    /**
+     * Deletes a file. Durable only after {@link #syncDirectory}.
+     */
     void delete(String name) throws IOException;
 
     /**
-     * Makes creations, renames and deletions durable. A failure leaves them unknown, and the system
-     * may have forgotten what it failed to write: so after one that failed, each fails.
+     * Makes creations, renames and deletions durable. After a failure their state is unknown and the kernel may have dropped them, so every later call must fail too.
      */
     void syncDirectory() throws IOException;
 
-    /** For messages: where this is. */
+    /**
+     * Returns the location, for use in messages.
+     */
     @Override
     String toString();
 
-    /** An open file. Reads and writes are positional; there is no shared cursor. */
+    /**
+     * Provides positional reads and writes on an open file. There is no shared cursor.
+     */
     interface File extends Closeable {
         String name();
 
@@ -83,10 +89,14 @@ public interface Disk {
          */
         int read(ByteBuffer target, long position) throws IOException;
 
-        /** Writes all that remains in the source, extending the file when need be. */
+        /**
+         * Writes all remaining bytes of the source, extending the file if necessary.
+         */
         void write(ByteBuffer source, long position) throws IOException;
 
-        /** Makes all earlier writes durable. A failure leaves them unknown; never try again. */
+        /**
+         * Makes all earlier writes durable. After a failure their state is unknown; never retry.
+         */
         void sync() throws IOException;
     }
 }

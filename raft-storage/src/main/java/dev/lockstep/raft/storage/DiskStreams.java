@@ -5,16 +5,20 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** A file of the disk, read or written from its beginning. */
+/**
+ * Adapts a {@link Disk.File} to streams that start at offset 0.
+ */
 final class DiskStreams {
     /**
-     * What is written is synced in portions, or the log's syncs would queue up behind all of it.
+     * Output is synced at this interval, so that the log's syncs never wait for a whole file.
      */
     static final int SYNCED_BYTES = 4 << 20;
 
     private DiskStreams() {}
 
-    /** Not buffered. Closing it neither syncs the last bytes nor closes the file. */
+    /**
+     * Returns an unbuffered stream. Closing it neither syncs nor closes the file.
+     */
     static OutputStream writing(Disk.File file) {
         return new OutputStream() {
             private long position;
@@ -38,7 +42,9 @@ final class DiskStreams {
         };
     }
 
-    /** Closing it closes the file. */
+    /**
+     * Returns a stream that closes the file when it is closed.
+     */
     static InputStream reading(Disk.File file) {
         return new InputStream() {
             private long position;

@@ -4,8 +4,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What isn't known of one replica, since records were lost. A part that the log says again later is
- * known again.
+ * Tracks which parts of a replica's state are unknown because records were lost. A later record can restore a part.
  */
 final class Doubt {
     private @Nullable Loss everything;
@@ -13,7 +12,9 @@ final class Doubt {
     private @Nullable Loss hardState;
     private @Nullable Loss entries;
 
-    /** By index, the checksums that lost entries' records had; of others nothing is known. */
+    /**
+     * The record checksums of lost entries by index, where known.
+     */
     private final TreeMap<Long, Integer> checksums = new TreeMap<>();
 
     void everything(Loss why) {
@@ -46,12 +47,16 @@ final class Doubt {
         checksums.remove(index);
     }
 
-    /** The entry there, and all behind it, have left the log. */
+    /**
+     * Drops the checksums at and after the index.
+     */
     synchronized void truncatedFrom(long index) {
         checksums.tailMap(index, true).clear();
     }
 
-    /** Whether a lost entry's record can have had this checksum. */
+    /**
+     * Returns whether the checksum matches that of the lost entry, or none is known.
+     */
     synchronized boolean allows(long index, int checksum) {
         Integer known = checksums.get(index);
         return known == null || known == checksum;
@@ -61,13 +66,17 @@ final class Doubt {
         entries = entries == null ? why : entries;
     }
 
-    /** What another couldn't know at all is known now, but for the entries. */
+    /**
+     * Inherits the lost entries of a replica whose other state a checkpoint has restored.
+     */
     void entriesLostWith(Doubt other) {
         entries = other.everything == null ? other.entries : other.everything;
         checksums.putAll(other.checksums);
     }
 
-    /** What is known of entries that are others now is known of nothing. */
+    /**
+     * Drops the checksums of entries that were replaced or removed between the two indexes.
+     */
     synchronized void keepOnlyOf(EntryIndex now, EntryIndex before) {
         checksums
                 .keySet()
@@ -81,12 +90,16 @@ final class Doubt {
         entries = null;
     }
 
-    /** Nobody knows what the lost records said of this replica. */
+    /**
+     * Returns whether unidentified records were lost, which may have changed any state.
+     */
     boolean isOfEverything() {
         return everything != null;
     }
 
-    /** Whether some entries are known only by their position. */
+    /**
+     * Returns whether some entries are known only by position.
+     */
     boolean isOfEntries() {
         return entries != null;
     }
@@ -95,7 +108,9 @@ final class Doubt {
         return founding != null || everything != null;
     }
 
-    /** Why the replica can't go on as what it was; null when it can. */
+    /**
+     * Returns the loss that forces a reset of the replica, or null if there is none.
+     */
     @Nullable Loss fatal() {
         if (everything != null) {
             return everything;
@@ -103,7 +118,9 @@ final class Doubt {
         return founding != null ? founding : hardState;
     }
 
-    /** Why some entries are known only by their position; null when all can be read. */
+    /**
+     * Returns why some entries are known only by position, or null if all are readable.
+     */
     @Nullable Loss ofEntries() {
         return entries;
     }

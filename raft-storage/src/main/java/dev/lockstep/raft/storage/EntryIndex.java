@@ -8,9 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one group's entries are. Twelve bytes each, and one pair for every term. The log's writer
- * changes it and any thread reads it, each under the lock for as long as it takes to copy a few
- * numbers.
+ * Maps one group's entries to their locations, with twelve bytes per entry and one position per term. The log writer thread modifies it and any thread may read it. The lock is never held during I/O.
  */
 final class EntryIndex {
     private static final int FIRST_CAPACITY = 4;
@@ -22,21 +20,23 @@ final class EntryIndex {
     private int[] lengths = new int[FIRST_CAPACITY];
     private int count;
 
-    /** Of all records of the entries that are kept. */
+    /**
+     * The total record size of the retained entries.
+     */
     private long bytes;
 
     private final List<LogPosition> terms = new ArrayList<>(1);
 
     /**
-     * The last entries, which aren't known to be on the disk; shared with whoever appended them.
+     * The newest entries, which are not yet durable. The objects are shared with the appender.
      */
     private final ArrayList<Entry> unsynced = new ArrayList<>(0);
 
     private int unsyncedPeak;
 
     /**
-     * @param base the position before the first entry that is kept
-     * @param live told of every entry that comes, moves or goes
+     * @param base the position before the first retained entry
+     * @param live updated whenever an entry is added, moved or dropped
      */
     EntryIndex(LogPosition base, LiveBytes live) {
         this.base = base;
@@ -44,9 +44,7 @@ final class EntryIndex {
     }
 
     /**
-     * A log as a checkpoint describes it: its entries stand in segments that aren't there any more,
-     * unless they are found again behind it.
-     *
+     * Creates an index from a checkpoint. Its entries count as lost until their records are found.
      * @param terms the position of the first entry of each term
      */
     EntryIndex(LogPosition base, List<LogPosition> terms, LogPosition last, LiveBytes live) {
@@ -60,7 +58,9 @@ final class EntryIndex {
         this.terms.addAll(terms);
     }
 
-    /** Takes over where another index has the same entries, which only it may know. */
+    /**
+     * Copies the locations of the entries that the other index also contains.
+     */
     synchronized void takePlaces(EntryIndex other) {
         for (long index = base.index() + 1; index <= base.index() + count; index++) {
             if (index > other.base().index() && other.holds(positionAt(index))) {
@@ -70,7 +70,9 @@ final class EntryIndex {
         }
     }
 
-    /** Nobody will use this any more: none of its entries keeps a segment. */
+    /**
+     * Discards the index, so that its entries no longer pin segments.
+     */
     synchronized void giveUp() {
         for (int i = 0; i < count; i++) {
             dropped(i);
@@ -80,7 +82,9 @@ final class EntryIndex {
         unsynced.clear();
     }
 
-    /** The positions of the entries that aren't on this disk any more. */
+    /**
+     * Returns the positions of the entries whose data is lost.
+     */
     synchronized List<LogPosition> lost() {
         List<LogPosition> lost = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -91,7 +95,9 @@ final class EntryIndex {
         return lost;
     }
 
-    /** Whether the bytes of a kept entry aren't on this disk any more. */
+    /**
+     * Returns whether the entry is retained but its data is lost.
+     */
     synchronized boolean isLost(long index) {
         long at = index - base.index() - 1;
         return at >= 0 && at < count && places[(int) at] == Place.LOST;
@@ -101,12 +107,13 @@ final class EntryIndex {
         return base;
     }
 
-    /** How many entries are kept. */
+    /**
+     * Returns the number of retained entries.
+     */
     synchronized int size() {
         return count;
     }
 
-    /** What they take in the log. */
     synchronized long bytes() {
         return bytes;
     }
@@ -121,12 +128,16 @@ final class EntryIndex {
         bytes -= lengths[i];
     }
 
-    /** A copy of a kept entry takes the place of the one that stood elsewhere, or is lost. */
+    /**
+     * Points a retained entry, which may be lost, at a copy.
+     */
     synchronized void relocate(long index, long place, int length) {
         move((int) (index - base.index() - 1), place, length);
     }
 
-    /** The bytes of a kept entry can't be used any more. */
+    /**
+     * Marks the data of a retained entry as lost.
+     */
     synchronized void lose(long index) {
         int i = (int) (index - base.index() - 1);
         move(i, Place.LOST, lengths[i]);
@@ -139,17 +150,23 @@ final class EntryIndex {
         kept(i);
     }
 
-    /** Whether the log holds this position, or begins behind it. */
+    /**
+     * Returns whether the position is the base or a retained entry.
+     */
     synchronized boolean holds(LogPosition position) {
         return position.equals(base) || contains(position.term(), position.index());
     }
 
-    /** Whether an entry of this position is kept. */
+    /**
+     * Returns whether an entry with this position is retained.
+     */
     synchronized boolean contains(long term, long index) {
         return index > base.index() && index <= base.index() + count && termAt(index) == term;
     }
 
-    /** Drops the entries up to a position; where none are left, the log goes on behind it. */
+    /**
+     * Drops the entries up to and including the position, which becomes the base.
+     */
     synchronized void moveBase(LogPosition position) {
         int drop = (int) Math.min(position.index() - base.index(), count);
         int dropUnsynced = Math.max(drop - (count - unsynced.size()), 0);
@@ -176,12 +193,16 @@ final class EntryIndex {
         return count == 0 ? base : new LogPosition(lastTerm(), base.index() + count);
     }
 
-    /** The position of the first kept entry of each term. */
+    /**
+     * Returns the position of the first retained entry of each term.
+     */
     synchronized List<LogPosition> terms() {
         return List.copyOf(terms);
     }
 
-    /** The term of an entry that is kept, or of the base. */
+    /**
+     * Returns the term of a retained entry or of the base.
+     */
     synchronized long termAt(long index) {
         for (int run = terms.size() - 1; run >= 0; run--) {
             if (terms.get(run).index() <= index) {
@@ -191,7 +212,9 @@ final class EntryIndex {
         return base.term();
     }
 
-    /** Adds the next entry, known to be on the disk. */
+    /**
+     * Appends an entry that is already on disk.
+     */
     synchronized void add(long term, long place, int length) {
         if (count == places.length) {
             places = Arrays.copyOf(places, count + (count >> 1) + 2);
@@ -207,23 +230,24 @@ final class EntryIndex {
     }
 
     /**
-     * Adds the next entry, which stays readable from memory until {@link #synced}.
-     *
-     * @return whether it is the only such entry
+     * Appends an entry, which is served from memory until {@link #synced}.
+     * @return whether it is the only unsynced entry
      */
     synchronized boolean add(Entry entry, long place, int length) {
         add(entry.term(), place, length);
-        assert entry.index() == base.index() + count : entry + " is at " + (base.index() + count);
+        assert entry.index() == base.index() + count : "entry " + entry.position() + " was added at index " + (base.index() + count);
         unsynced.add(entry);
         unsyncedPeak = Math.max(unsyncedPeak, unsynced.size());
         return unsynced.size() == 1;
     }
 
-    /** Drops the entries from this one on. */
+    /**
+     * Drops the entries at and after the index.
+     */
     synchronized void truncate(long from) {
         int keep = (int) (from - base.index() - 1);
         assert keep >= 0 && keep < count
-                : "truncation at " + from + " of " + base + " and " + count + " entries";
+                : "cannot truncate at " + from + " with base " + base + " and " + count + " entries";
         int firstUnsynced = count - unsynced.size();
         unsynced.subList(
                         Math.min(Math.max(keep - firstUnsynced, 0), unsynced.size()),
@@ -239,9 +263,8 @@ final class EntryIndex {
     }
 
     /**
-     * The entries are on the disk that stand before a place.
-     *
-     * @return whether all are
+     * Marks the entries located before {@code before} as durable.
+     * @return whether all entries are now durable
      */
     synchronized boolean synced(long before) {
         int first = count - unsynced.size();
@@ -254,13 +277,15 @@ final class EntryIndex {
             return false;
         }
         if (unsyncedPeak > MOST_KEPT_UNSYNCED) {
-            unsynced.trimToSize(); // the room that one busy moment needed isn't kept for ever
+            unsynced.trimToSize(); // release the memory of a burst
             unsyncedPeak = 0;
         }
         return true;
     }
 
-    /** Whether an entry stands in a segment up to {@code last}. */
+    /**
+     * Returns whether any entry is in a segment up to {@code last}.
+     */
     synchronized boolean hasUpTo(long last) {
         for (int i = 0; i < count; i++) {
             if (standsUpTo(last, i)) {
@@ -270,7 +295,9 @@ final class EntryIndex {
         return false;
     }
 
-    /** How many bytes of entries stand in segments up to {@code last}. */
+    /**
+     * Returns the size of the entries in segments up to {@code last}.
+     */
     synchronized long bytesUpTo(long last) {
         long bytes = 0;
         for (int i = 0; i < count; i++) {
@@ -280,9 +307,7 @@ final class EntryIndex {
     }
 
     /**
-     * The first entries, from {@code from} on, that stand in segments up to {@code last} and follow
-     * each other there, without those that are lost; null where there is none. All of these are
-     * synced.
+     * Selects the first consecutive entries at or after {@code from} that are in segments up to {@code last} and are not lost. All of them are durable. Returns null if there are none.
      */
     synchronized @Nullable Selection selectUpTo(long last, long from, int maxBytes, int maxCount) {
         int first = (int) Math.max(0, from - base.index() - 1);
@@ -312,20 +337,14 @@ final class EntryIndex {
     }
 
     /**
-     * What a read of entries from {@code from} on will return, as it is at this moment.
-     *
-     * @throws IllegalArgumentException when {@code from} isn't kept
+     * Selects the entries for a read that starts at {@code from}.
+     * @throws IllegalArgumentException if {@code from} is not retained
      */
     synchronized Selection select(long from, int maxBytes) {
         int first = (int) (from - base.index() - 1);
         if (from <= base.index() || from > base.index() + count) {
             throw new IllegalArgumentException(
-                    "index "
-                            + from
-                            + " isn't in the log, which holds "
-                            + (base.index() + 1)
-                            + " to "
-                            + (base.index() + count));
+                    "index " + from + " is not in the log, which holds " + (base.index() + 1) + " to " + (base.index() + count));
         }
         int end = first;
         for (long weight = 0; end < count; end++) {

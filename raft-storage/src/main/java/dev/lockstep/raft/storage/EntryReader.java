@@ -10,9 +10,13 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches entries from the disk; those that stand close together with one read. */
+/**
+ * Reads entries from disk, coalescing nearby records into one read. Thread-safe.
+ */
 final class EntryReader {
-    /** Records of other groups in between are read along up to this many bytes. */
+    /**
+     * The largest gap between two records that one read spans.
+     */
     private static final int MOST_GAP_BYTES = 32 << 10;
 
     private static final int MOST_READ_BYTES = 1 << 20;
@@ -26,11 +30,9 @@ final class EntryReader {
     }
 
     /**
-     * The group's entries from {@code from} on, or those before the first that can't be read as it
-     * was written. Each one's checksum is checked again, since bits may have rotted after recovery.
-     *
-     * @throws IllegalArgumentException when {@code from} isn't kept
-     * @throws IOException when the very first can't be read
+     * Reads a group's entries starting at {@code from}, and stops before the first unreadable or corrupt one. Checksums are verified on every read, since corruption can occur after recovery.
+     * @throws IllegalArgumentException if {@code from} is not retained
+     * @throws IOException if the first entry cannot be read
      */
     List<Entry> read(long group, EntryIndex index, long from, int maxBytes) throws IOException {
         long freed = 0;
@@ -40,21 +42,19 @@ final class EntryReader {
             if (entries != null) {
                 return entries;
             }
-            // A segment was freed since its entries were selected. Before that the index learned
-            // that they are gone, or where else they are.
+            // The segment was freed after the selection. The index is updated before a segment is
+            // freed, so a retry finds the entries moved or dropped.
             if (selection.segment(0) == freed) {
-                throw new IllegalStateException(Segment.name(freed) + " isn't open");
+                throw new IllegalStateException(Segment.name(freed) + " is not open");
             }
             freed = selection.segment(0);
         }
     }
 
     /**
-     * The selection's entries, or those before the first that can't be read as it was written, or
-     * whose segment isn't there any more.
-     *
-     * @return null when that is the very first one's
-     * @throws IOException when the very first can't be read
+     * Reads the selected entries, and stops before the first that is unreadable, corrupt or in a freed segment.
+     * @return null if the first entry's segment was freed
+     * @throws IOException if the first entry cannot be read
      */
     @Nullable List<Entry> read(long group, Selection selection) throws IOException {
         List<Entry> entries = new ArrayList<>(selection.stored() + selection.tail().size());
@@ -93,7 +93,7 @@ final class EntryReader {
         for (int end = endOf(selection, from); i < selection.stored(); i++) {
             boolean near =
                     selection.segment(i) == selection.segment(from)
-                            && selection.dataAt(i) >= end // not a copy of an earlier entry
+                            && selection.dataAt(i) >= end // copies can be out of order
                             && selection.dataAt(i) - end <= MOST_GAP_BYTES
                             && endOf(selection, i) - selection.dataAt(from) <= MOST_READ_BYTES;
             if (!near) {
@@ -124,7 +124,7 @@ final class EntryReader {
             throw Refusal.gap(
                     disk,
                     segment.name(),
-                    "it ends within block " + (firstBlock + read / Blocks.BYTES));
+                    "the file ends within block " + (firstBlock + read / Blocks.BYTES));
         }
         Blocks blocks = new Blocks(buffer.clear());
         for (int i = from; i < until; i++) {
@@ -156,11 +156,7 @@ final class EntryReader {
                 || head.group() != group
                 || head.index() != index) {
             throw new Damage(
-                    "entry "
-                            + index
-                            + " of the group with key "
-                            + Long.toHexString(group)
-                            + " was here, intact, when it was written or recovered, and isn't any more");
+                    "entry " + index + " of the group with key " + Long.toHexString(group) + " has been corrupted since it was written or recovered");
         }
         return new Entry(
                 head.term(),

@@ -14,9 +14,9 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /**
- * Keeps the log of all groups of a host in one directory: an {@code identity} and segments of fixed
- * size, made ahead. The format is described in {@code docs/disk-format.md}. Immutable; each {@code
- * with} method returns a copy.
+ * Stores the logs and snapshots of all groups of a host in one directory. The groups share a write-ahead log of preallocated, fixed-size segments. {@code docs/internals/disk-format.md} specifies the files.
+ *
+ * <p>Instances are immutable; each {@code with} method returns a copy.
  */
 public final class FileStorage implements Storage {
     private static final int LEAST_SEGMENT_BYTES = 8 << 10;
@@ -51,8 +51,8 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * @param directory for one host alone; made when it doesn't exist. It must be on a file system
-     *     of this machine that honours fsync and file locks
+     * Returns storage in a file system directory.
+     * @param directory a directory for this host alone, created on open if it is missing. It must be on a local file system that honours fsync and file locks
      */
     public static FileStorage in(Path directory) {
         return new FileStorage(
@@ -68,10 +68,9 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * For simulation: the same calls on the same disk with the same random numbers do the same, all
-     * of it in the caller's thread.
-     *
-     * @param random where every UUID, nonce and generation comes from
+     * Returns deterministic storage for simulation. All work runs on the calling thread, so the same calls, disk and random numbers give the same result.
+     * @param disk the directory to use
+     * @param random the source of every UUID, nonce and segment generation
      */
     public static FileStorage on(Disk disk, RandomGenerator random) {
         return on(disk, random, Runnable::run);
@@ -88,37 +87,25 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * The size of segments made from now on; 64 MiB by default. A record that doesn't fit gets a
-     * larger one.
-     *
+     * Returns a copy with the given size for new segments. The default is 64 MiB. A record that does not fit gets a larger segment.
      * @param bytes a multiple of 4 KiB, from 8 KiB to 1 GiB
-     * @throws IllegalArgumentException when it isn't
+     * @throws IllegalArgumentException if the size is invalid
      */
     public FileStorage withSegmentBytes(int bytes) {
         if (bytes < LEAST_SEGMENT_BYTES
                 || bytes > MOST_SEGMENT_BYTES
                 || bytes % SEGMENT_BYTES_STEP != 0) {
             throw new IllegalArgumentException(
-                    "a segment must have a multiple of "
-                            + SEGMENT_BYTES_STEP
-                            + " bytes, from "
-                            + LEAST_SEGMENT_BYTES
-                            + " to "
-                            + MOST_SEGMENT_BYTES
-                            + ": "
-                            + bytes);
+                    "the segment size must be a multiple of " + SEGMENT_BYTES_STEP + " bytes, from " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES + ": " + bytes);
         }
         return new FileStorage(opener, random, helpers, bytes, logBytes, snapshotBytesPerSecond);
     }
 
     /**
-     * About the most that all segments of the log take together; 4 GiB by default. Entries that
-     * keep old segments are written forward, at half of it even where many are; at three quarters
-     * groups are asked to take snapshots; and when it is full, {@link LogStore#isFull} says so,
-     * while what was on its way is still taken.
+     * Returns a copy with the given approximate limit for the total size of all segments. The default is 4 GiB.
      *
-     * @param bytes at least four segments
-     * @throws IllegalArgumentException from {@link #open}, when it is less
+     * <p>Entries that pin old segments are copied forward, more aggressively once half of the limit is used. At three quarters, groups are asked to take snapshots. At the limit, {@link LogStore#isFull} returns true, but writes in flight are still accepted.
+     * @param bytes at least four segments; otherwise {@link #open} throws {@link IllegalArgumentException}
      */
     public FileStorage withLogBytes(long bytes) {
         return new FileStorage(
@@ -126,19 +113,14 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * How fast snapshots are written and read back to be proven, those that are taken here and
-     * those that are fetched from other hosts, all together, so that they leave the disk and the
-     * network to the log; no limit by default. A snapshot that takes longer keeps the log behind it
-     * longer, too.
-     *
-     * @param bytes at least 1; 0 for no limit
-     * @throws IllegalArgumentException when it is less
+     * Returns a copy that limits the combined rate at which local and downloaded snapshots are written and read back for verification. This leaves disk and network bandwidth for the log, but a slower snapshot also delays log compaction. By default there is no limit.
+     * @param bytes bytes per second, or 0 for no limit
+     * @throws IllegalArgumentException if the rate is negative
      */
     public FileStorage withSnapshotBytesPerSecond(long bytes) {
         if (bytes < 0) {
             throw new IllegalArgumentException(
-                    "snapshots are written at so many bytes per second, or 0 for no limit: "
-                            + bytes);
+                    "snapshot bytes per second must be positive, or 0 for no limit: " + bytes);
         }
         return new FileStorage(opener, random, helpers, segmentBytes, logBytes, bytes);
     }
@@ -157,8 +139,7 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * @param cut whether the end of the log was taken away on purpose, so that nothing is lost
-     *     where a segment is missing that there was
+     * @param cut whether the end of the log was removed on purpose, so that a missing last segment is not data loss
      */
     LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
         if (!helpers.equals(Helpers.THREADS)) {
@@ -185,13 +166,7 @@ public final class FileStorage implements Storage {
             throw new StorageException(
                     new Fault(
                             Fault.Code.DISK_FULL,
-                            "a host can't be started in "
-                                    + disk
-                                    + ": "
-                                    + e.getMessage()
-                                    + ". Nothing is lost, and nothing of the log was changed. Make"
-                                    + " room, or make the disk writable, and start it again; delete"
-                                    + " nothing in that directory."),
+                            "cannot start a host in " + disk + ": " + e.getMessage() + ". Nothing is lost and the log is unchanged. Free disk " + "space or make the disk writable, then restart. Do not " + "delete files in that directory."),
                     e);
         }
     }

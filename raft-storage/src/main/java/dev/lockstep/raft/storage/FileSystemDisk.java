@@ -19,7 +19,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A directory of the file system. */
+/**
+ * A {@link Disk} backed by a file system directory.
+ */
 final class FileSystemDisk implements Disk {
     private static final Logger LOG = LoggerFactory.getLogger(FileSystemDisk.class);
 
@@ -27,7 +29,9 @@ final class FileSystemDisk implements Disk {
     private final LargeWrites largeWrites = new LargeWrites();
     private final DirectorySync directorySync;
 
-    /** Whether it was seen to be done. */
+    /**
+     * Whether a direct read has succeeded in this directory.
+     */
     private volatile boolean readsPastCache;
 
     private FileSystemDisk(Path directory) {
@@ -35,7 +39,9 @@ final class FileSystemDisk implements Disk {
         this.directorySync = new DirectorySync(directory, () -> openDirectory(directory));
     }
 
-    /** Makes the directory, durably, where there is none. */
+    /**
+     * Opens the directory, creating it durably if it is missing.
+     */
     static FileSystemDisk in(Path directory) throws IOException {
         Path absolute = locate(directory);
         make(absolute, FileSystemDisk::sync);
@@ -91,7 +97,7 @@ final class FileSystemDisk implements Disk {
             Files.createDirectories(path);
             Path parent = path.getParent();
             if (parent != null) {
-                syncing.sync(parent); // else a crash could take it all, with votes in it
+                syncing.sync(parent); // or a crash could lose the directory and its votes
             }
         }
         Path parent = absolute.getParent();
@@ -100,17 +106,19 @@ final class FileSystemDisk implements Disk {
         }
     }
 
-    /** Who made the directory may have been killed before its name was durable, or not care. */
+    /**
+     * The directory's creator may not have synced its parent, or was killed before it could.
+     */
     private static void syncMadeByOthers(Path directory, Path parent, Syncing syncing)
             throws IOException {
         try {
             syncing.sync(parent);
         } catch (AccessDeniedException e) {
-            // It may be used by who isn't allowed to look around.
+            // A process may use the directory without permission to read its parent.
         } catch (IOException e) {
             if (Files.getFileStore(directory).equals(Files.getFileStore(parent))) {
                 throw e;
-            } // else it is mounted there, by a name that isn't the parent's to lose
+            } // otherwise it is a mount point, whose contents do not depend on the parent
         }
     }
 
@@ -131,11 +139,7 @@ final class FileSystemDisk implements Disk {
             throw new StorageException(
                     new Fault(
                             Fault.Code.DIRECTORY_LOCKED,
-                            directory
-                                    + " is used by another host, in this process or another one."
-                                    + " Nothing was changed. Stop that host first, or give this one"
-                                    + " a directory of its own; never copy or delete files of a"
-                                    + " directory in use."));
+                            directory + " is used by another host, in this or another process. " + "Nothing was changed. Stop that host first, or give this " + "one its own directory. Never copy or delete files in a " + "directory that is in use."));
         }
         return () -> {
             try (lock) {
@@ -183,7 +187,9 @@ final class FileSystemDisk implements Disk {
         return uncached == null ? openToRead(name) : uncached;
     }
 
-    /** Found out on another file: the very first that is to be proven may be what the disk lost. */
+    /**
+     * Probes direct reads on the identity file. On the file to verify, a disk error would be mistaken for missing support.
+     */
     private boolean readsPastCache() throws IOException {
         if (!readsPastCache) {
             File tried = UncachedFile.open(directory.resolve(IdentityFile.NAME), false);

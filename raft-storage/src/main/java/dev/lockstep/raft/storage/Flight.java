@@ -8,18 +8,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write of one batch: by a thread that writes one after the other, or, where none was to be
- * had, by the log's own when it can't go on without.
+ * Writes and syncs one batch. Tasks run strictly in order, on a background thread or, if not handed over, on the log writer thread when it awaits them.
  */
 final class Flight implements Runnable {
     private final SealedBatch batch;
     private final AtomicBoolean begun = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    /** What the same thread writes next, if this was. */
+    /**
+     * The task that the same thread runs next if this one succeeds.
+     */
     private volatile @Nullable Flight next;
 
-    /** Whether another thread does it as soon as the one before has landed. */
+    /**
+     * Whether a background thread runs this task once the previous batch is durable.
+     */
     private boolean isHandedOver;
 
     Flight(SealedBatch batch) {
@@ -31,17 +34,16 @@ final class Flight implements Runnable {
     }
 
     /**
-     * Hands it over to another thread, which begins when the one before has landed.
-     *
-     * @param before null when all before are durable
-     * @param writing returns whether it runs what it is given
+     * Hands the task to a background thread, which starts it once the previous batch is durable.
+     * @param before the previous task, or null if all earlier batches are durable
+     * @param writing returns whether it accepted the task
      */
     void handOver(@Nullable Flight before, Predicate<Runnable> writing) {
         if (before == null) {
             isHandedOver = writing.test(this);
         } else if (before.isHandedOver) {
             before.next = this;
-            // It may have looked for the next one before that was said.
+            // The previous task may have finished before it saw the link.
             isHandedOver = !before.hasLanded() || writing.test(this);
         }
     }
@@ -53,11 +55,13 @@ final class Flight implements Runnable {
     @Override
     public void run() {
         for (Flight flight = this; flight != null && flight.write(); flight = flight.next) {
-            // The disk needn't wait until the log's thread has heard of it.
+            // Keep the disk busy without a round trip through the log writer thread.
         }
     }
 
-    /** Returns whether this call has written it. */
+    /**
+     * Returns whether this call wrote the batch successfully.
+     */
     private boolean write() {
         if (!begun.compareAndSet(false, true)) {
             return false;
@@ -72,9 +76,8 @@ final class Flight implements Runnable {
     }
 
     /**
-     * Returns once the batch is durable; those before are.
-     *
-     * @throws IOException as {@link SealedBatch#write} did
+     * Waits until the batch is durable. All earlier batches must be durable already.
+     * @throws IOException if {@link SealedBatch#write} failed
      */
     void land() throws IOException {
         if (!isHandedOver) {
@@ -96,7 +99,9 @@ final class Flight implements Runnable {
         }
     }
 
-    /** Returns when it isn't being written, and won't be. */
+    /**
+     * Prevents the write from starting, or waits for it to end.
+     */
     void giveUp() {
         if (!begun.compareAndSet(false, true)) {
             Void unused = ended.exceptionally(e -> null).join();

@@ -5,22 +5,24 @@ import java.util.concurrent.Executors;
 import java.util.function.Predicate;
 
 /**
- * Who does what need not be done in the thread that writes the log.
- *
- * @param preparing makes segments ahead, and reads ahead
- * @param writing writes a batch while the next one is filled, or returns false: then that is done
- *     in the log's own thread, after the next one was filled
- * @param leastBytes a smaller batch takes less time than it takes to tell another thread
+ * The executors for I/O that does not have to run on the log writer thread.
+ * @param preparing preallocates segments, reads ahead and writes the peers file
+ * @param writing writes a batch while the next is filled; if it returns false, the log writer thread writes the batch after filling the next
+ * @param leastBytes the smallest batch that is worth handing to another thread
  */
 record Helpers(Executor preparing, Predicate<Runnable> writing, int leastBytes) {
-    /** Threads that go when they have had nothing to do for a minute; shared by all logs. */
+    /**
+     * Real threads, shared by all logs. Pooled writers exit after a minute of idleness.
+     */
     static final Helpers THREADS =
             new Helpers(Helpers::startThread, Helpers::writeInThread, 128 << 10);
 
     private static final Executor WRITERS =
             Executors.newCachedThreadPool(work -> thread(work, "lockstep-wal-write"));
 
-    /** Everything is done in one thread, in an order that is the same on every run. */
+    /**
+     * Returns executors that write batches on the calling thread, in a deterministic order.
+     */
     static Helpers none(Executor preparing) {
         return new Helpers(preparing, work -> false, 0);
     }
@@ -34,7 +36,7 @@ record Helpers(Executor preparing, Predicate<Runnable> writing, int leastBytes) 
             WRITERS.execute(work);
             return true;
         } catch (OutOfMemoryError e) {
-            return false; // there is no thread to be had
+            return false; // no thread could be started
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code identity}, replaced as a whole at each open. Behind the envelope:
+ * Reads and writes the {@code identity} file, which is replaced at each open. After the envelope:
  *
  * <pre>
  *  20  u64      boot; 0 until the first segment is durable
@@ -34,14 +34,14 @@ final class IdentityFile {
                     0x4c4f434b53544944L,
                     FORMAT_VERSION,
                     4096,
-                    "identity of a host",
+                    "host identity file",
                     Refusal.WHAT_NOW);
 
     private IdentityFile() {}
 
     /**
-     * @return null when the directory has none
-     * @throws StorageException when it is damaged or of another version
+     * Reads the identity, or returns null if the directory has none.
+     * @throws StorageException if the file is corrupt or has another format version
      */
     static @Nullable HostIdentity read(Disk disk) throws IOException {
         if (!FILE.isIn(disk)) {
@@ -57,11 +57,13 @@ final class IdentityFile {
             return new HostIdentity(
                     cluster, node, incarnation, boot, nonce, earlierNonces(bytes, boot));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw FILE.corrupt(disk, bytes.position(), "the identity makes no sense (" + e + ")");
+            throw FILE.corrupt(disk, bytes.position(), "the identity is malformed (" + e + ")");
         }
     }
 
-    /** Always as many bytes, so that the file can be written over on a full disk. */
+    /**
+     * The list has a fixed size, so that the file can be overwritten in place on a full disk.
+     */
     private static List<Long> earlierNonces(ByteBuffer bytes, long boot) {
         List<Long> nonces = new ArrayList<>();
         for (int i = 1; i <= HostIdentity.REMEMBERED; i++) {
@@ -73,7 +75,9 @@ final class IdentityFile {
         return nonces;
     }
 
-    /** Makes it durable, in place of the one before. */
+    /**
+     * Replaces the file durably.
+     */
     static void write(Disk disk, HostIdentity identity) throws IOException {
         ByteBuffer bytes = FILE.begin();
         bytes.putLong(identity.boot()).putLong(identity.bootNonce());

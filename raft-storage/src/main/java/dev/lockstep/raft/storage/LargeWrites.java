@@ -1,16 +1,17 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Which way the log's large batches go, past the page cache or through it: the one that took less
- * time lately. Neither is always better. Past it saves a copy, and through it the system cuts the
- * requests to suit the device; on one virtual disk either was ahead by a quarter, on different
- * days. So now and then a batch goes the other way, and is compared with the one before it.
+ * Chooses between direct and buffered I/O for large batches, by recent timings. Direct I/O saves a copy, while the page cache sizes requests to suit the device; on one virtual disk each has led by a quarter at different times. An occasional trial batch uses the other mode and is compared with the batch before it.
  */
 final class LargeWrites {
-    /** One of so many goes the other way; with one of sixteen the log lost a tenth of its pace. */
+    /**
+     * Writes per trial. An interval of 16 cost a tenth of the log's throughput.
+     */
     static final int TRIAL_EVERY = 64;
 
-    /** So many more trials than not must be faster: a single sync may be late for any reason. */
+    /**
+     * The net number of trial wins needed to switch, since a single sync can be slow by chance.
+     */
     static final int LEAD_TO_CHANGE = 3;
 
     private boolean usuallyPastCache = true;
@@ -18,14 +19,16 @@ final class LargeWrites {
     private int lead;
     private int writes;
 
-    /** Whether the next one goes past the page cache. */
+    /**
+     * Returns whether the next large write should use direct I/O.
+     */
     synchronized boolean goPastCache() {
         return usuallyPastCache != isTrial();
     }
 
     /**
-     * @param pastCache which way it went
-     * @param nanos from the beginning of the write to the end of its sync
+     * @param pastCache whether the write used direct I/O
+     * @param nanos the time from the start of the write to the end of its sync
      */
     synchronized void took(boolean pastCache, long bytes, long nanos) {
         double nanosPerByte = (double) nanos / bytes;

@@ -3,14 +3,14 @@ package dev.lockstep.raft.storage;
 import java.util.TreeMap;
 
 /**
- * How much of each segment is entries that are still in a group's index. So what is the first
- * segment that is needed, and what it would cost to need it no more, are known without looking
- * through all groups. Changed by recovery and the log's writer, read by the latter.
+ * Counts the live entry bytes in each segment. This gives the first needed segment and the cost of cleaning it without a scan of all groups. Used by recovery and then by the log writer thread.
  */
 final class LiveBytes {
     private final TreeMap<Long, Live> bySegment = new TreeMap<>();
 
-    /** The one that was changed last, and will most likely be next. */
+    /**
+     * Caches the last updated segment, which is usually the next one too.
+     */
     private Live last = new Live(0);
 
     private static final class Live {
@@ -23,7 +23,6 @@ final class LiveBytes {
         }
     }
 
-    /** An entry is in the index, at this place. */
     void add(long place, int bytes) {
         long segment = Place.segment(place);
         if (last.segment != segment || last.entries == 0) {
@@ -33,7 +32,6 @@ final class LiveBytes {
         last.bytes += bytes;
     }
 
-    /** It isn't any more. */
     void remove(long place, int bytes) {
         long segment = Place.segment(place);
         if (last.segment != segment) {
@@ -48,13 +46,14 @@ final class LiveBytes {
         }
     }
 
-    /** The first segment with an entry; {@code none} where there is none in any. */
+    /**
+     * Returns the first segment with a live entry, or {@code none} if there is none.
+     */
     long first(long none) {
         Long first = bySegment.higherKey(Place.segment(Place.LOST));
         return first == null ? none : first;
     }
 
-    /** Whether some entry is lost. */
     boolean anyIsLost() {
         return bySegment.containsKey(Place.segment(Place.LOST));
     }

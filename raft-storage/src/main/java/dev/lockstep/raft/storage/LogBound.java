@@ -1,11 +1,9 @@
 package dev.lockstep.raft.storage;
 
 /**
- * What is done, and when, to keep the log within its bound. Two segments of it are set aside: one
- * is made ahead, and one holds what must be written even when the log is full.
- *
- * @param bytes of all segments, spare ones included
- * @param segmentBytes of an ordinary segment
+ * The log's size limit and the thresholds that enforce it. Two segments are reserved: one for preallocation, and one for writes that a full log must still accept.
+ * @param bytes the limit for all segments, including spare files
+ * @param segmentBytes the size of a regular segment
  */
 record LogBound(long bytes, long segmentBytes) {
     static final long DEFAULT_BYTES = 4L << 30;
@@ -14,19 +12,12 @@ record LogBound(long bytes, long segmentBytes) {
     LogBound {
         if (bytes < LEAST_SEGMENTS * segmentBytes) {
             throw new IllegalArgumentException(
-                    "the log must have room for "
-                            + LEAST_SEGMENTS
-                            + " segments of "
-                            + segmentBytes
-                            + " bytes: "
-                            + bytes);
+                    "the log size limit must be at least " + LEAST_SEGMENTS + " segments of " + segmentBytes + " bytes: " + bytes);
         }
     }
 
     /**
-     * Old segments are freed by writing their entries forward when one part of so many is entries
-     * that are still needed: at first only where that costs next to nothing, since groups that are
-     * in use will drop theirs soon.
+     * Returns n such that old segments are cleaned when at most 1/n of them is live. A small log cleans only when it is very cheap, because active groups will soon drop their entries anyway.
      */
     int cleanedPart(long used) {
         if (used > usable() / 2) {
@@ -35,17 +26,23 @@ record LogBound(long bytes, long segmentBytes) {
         return used > usable() / 8 ? 8 : 32;
     }
 
-    /** Whether groups should take snapshots for the sake of the log. */
+    /**
+     * Returns whether groups should take snapshots to free log space.
+     */
     boolean isCrowded(long used) {
         return used > usable() / 4 * 3;
     }
 
-    /** Whether entries should be taken no more. */
+    /**
+     * Returns whether new proposals should be rejected.
+     */
     boolean isFull(long used) {
         return used > usable();
     }
 
-    /** Whether the file of a segment that isn't needed any more may be kept. */
+    /**
+     * Returns whether another spare file fits within the limit.
+     */
     boolean maySpare(long used, int spares) {
         return used + (spares + 2) * segmentBytes <= bytes;
     }

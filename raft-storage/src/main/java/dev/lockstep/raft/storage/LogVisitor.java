@@ -1,18 +1,23 @@
 package dev.lockstep.raft.storage;
 
-/** Is told what a {@link StorageInspection} finds in the log, in the order of the log. */
+/**
+ * Receives the findings of {@link StorageInspection#walk}, in log order, on the calling thread.
+ */
 public interface LogVisitor {
-    /** A record that is whole. */
+    /**
+     * Receives an intact record.
+     */
     void record(StoredRecord record);
 
-    /** Bytes that were durable and aren't what they were, or aren't there. */
+    /**
+     * Receives a report of durable data that is corrupt or missing.
+     */
     void damage(StoredDamage damage);
 
     /**
-     * The remains of a batch that a crash interrupted, which is no damage: nothing of it was
-     * acknowledged, and the next open removes it.
-     *
-     * @param offset where in the file it begins
+     * Receives the location of a batch torn by a crash. This is not corruption: the batch was never acknowledged, and the next open erases it.
+     * @param file the segment's file name
+     * @param offset the file offset at which the batch starts
      */
     void unfinished(String file, long offset);
 }

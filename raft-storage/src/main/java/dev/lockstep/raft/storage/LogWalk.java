@@ -14,9 +14,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a whole log and goes on behind what is damaged, where recovery decides at the first damage
- * what a replica may still do. Each batch is checked by itself, and by the number and directory of
- * the one before; whether the records make a log is left to recovery.
+ * Reports every record and every corrupt range of a log to a {@link LogVisitor}. Each batch is checked on its own and against the previous batch's number and directory. Whether the records form a valid Raft log, and what a loss means for a replica, is left to recovery.
  */
 final class LogWalk {
     private final Disk disk;
@@ -25,13 +23,19 @@ final class LogWalk {
     private final CRC32C crc = new CRC32C();
     private final ReserveUse reserve = new ReserveUse();
 
-    /** Of the last batch that was whole; 0 before the first. */
+    /**
+     * The number of the last intact batch, or 0 before the first.
+     */
     private long number;
 
-    /** Its directory, if the next batch repeats it; null when that isn't known. */
+    /**
+     * The directory that the next batch must echo, or null if unknown.
+     */
     private @Nullable ByteBuffer directory;
 
-    /** Whether a damage was told since, which explains why batches are missing. */
+    /**
+     * Whether corruption reported since the last intact batch accounts for missing batches.
+     */
     private boolean explained;
 
     LogWalk(Disk disk, UUID host, LogVisitor visitor) {
@@ -47,7 +51,7 @@ final class LogWalk {
             long sequence = Segment.sequenceOf(names.get(i));
             long next = i == 0 ? sequence : Segment.sequenceOf(names.get(i - 1)) + 1;
             if (!Segment.mayFollow(next, sequence)) {
-                String what = "no segment of this log has such a number: a host doesn't start here";
+                String what = "its number cannot belong to a segment of this log, so a host will " + "not start here";
                 damage(Fault.Code.LOG_GAP, names.get(i), 0, 0, what, List.of(), false);
                 return;
             }
@@ -63,12 +67,12 @@ final class LogWalk {
         }
         long last = names.isEmpty() ? 0 : Segment.sequenceOf(names.get(names.size() - 1));
         if (reserve.provesOneBehind(last)) {
-            String what = "it is missing, and was there before the last entries of the one before";
+            String what = "it is missing, but existed before the previous segment's last entries were written";
             damage(Fault.Code.LOG_GAP, Segment.name(last + 1), 0, 0, what, List.of(), false);
         }
         long first = names.isEmpty() ? 1 : Segment.sequenceOf(names.get(0));
         if (first > 1 && number == 0 && !explained) {
-            missing(first - 1, first); // a segment is freed only where a later one holds something
+            missing(first - 1, first); // a segment is freed only after a later one holds data
         }
     }
 
@@ -79,7 +83,7 @@ final class LogWalk {
                     Segment.name(sequence),
                     0,
                     0,
-                    "it is missing, while " + Segment.name(until) + " is there",
+                    "it is missing, but " + Segment.name(until) + " exists",
                     List.of(),
                     false);
         }
@@ -92,29 +96,31 @@ final class LogWalk {
                 return segment;
             }
             if (segment.isUsable()) {
-                tellHeader(name, "its header is damaged; what it said is known by its batches");
+                tellHeader(name, "its header is corrupt, but was reconstructed from its batches");
                 return segment;
             }
             segment.file().close();
             if (segment.state() == Segment.State.UNUSED) {
-                tellHeader(name, "its header is damaged, before anything was written behind it");
+                tellHeader(name, "its header is corrupt, but the segment was never used");
                 return null;
             }
             boolean unreadable = segment.state() == Segment.State.UNREADABLE;
             Fault.Code code = unreadable ? Fault.Code.STORAGE_FAILED : Fault.Code.LOG_CORRUPT;
             String what =
-                    (unreadable ? "the disk doesn't read its header" : "its header is damaged")
-                            + ", so nobody knows which of its blocks are of its present use";
+                    (unreadable ? "its header cannot be read" : "its header is corrupt")
+                            + ", so current blocks cannot be distinguished from stale ones";
             damage(code, name, 0, 0, what, List.of(), false);
             return null;
         } catch (StorageException e) {
-            String what = "it can't be used as a segment: " + e.fault().message();
+            String what = "it cannot be used as a segment: " + e.fault().message();
             damage(e.fault().code(), name, 0, 0, what, List.of(), false);
             return null;
         }
     }
 
-    /** It explains no batch that is missing. */
+    /**
+     * Reports a harmless corrupt header, which does not account for missing batches.
+     */
     private void tellHeader(String name, String what) {
         visitor.damage(
                 new StoredDamage(
@@ -127,7 +133,9 @@ final class LogWalk {
                         true));
     }
 
-    /** The last segment that holds anything; what is torn behind it may be what a crash left. */
+    /**
+     * Finds the last segment that holds data. Only there can a crash leave a torn batch.
+     */
     private int lastWritten(List<String> names) throws IOException {
         int last = names.size() - 1;
         for (; last > 0; last--) {
@@ -166,7 +174,9 @@ final class LogWalk {
         }
     }
 
-    /** Whether no batch was ever durable at the block or behind it, where none is whole now. */
+    /**
+     * Given that no intact batch follows, returns whether none was ever durable from here on.
+     */
     private boolean isEnd(SegmentReader reader, int at, boolean isLast) throws IOException {
         Tail tail = Tail.judge(reader, at);
         if (tail.verdict() == Tail.Verdict.TORN && isLast) {
@@ -184,7 +194,9 @@ final class LogWalk {
         return at;
     }
 
-    /** The data of the batch that begins at the block; null when none is there, all of it. */
+    /**
+     * Returns the data of the intact batch that starts at the block, or null if there is none.
+     */
     private static @Nullable ByteBuffer batchAt(SegmentReader reader, int first)
             throws IOException {
         if (reader.state(first) != Blocks.State.INTACT || !reader.beginsBatch(first)) {
@@ -222,7 +234,7 @@ final class LogWalk {
         } catch (BufferUnderflowException
                 | IndexOutOfBoundsException
                 | IllegalArgumentException e) {
-            damaged(segment, at, "a record makes no sense (" + e + ")", List.of(), false);
+            damaged(segment, at, "a record is malformed (" + e + ")", List.of(), false);
         }
     }
 
@@ -230,11 +242,11 @@ final class LogWalk {
             throws Damage {
         if (head.segment() != segment.sequence()
                 || head.blocks() != data.limit() / Blocks.DATA_BYTES) {
-            throw new Damage("this batch was written for another place: " + head);
+            throw new Damage(head + " was written for another location");
         }
         boolean isFirst = number == 0 && !explained;
         if (isFirst ? segment.sequence() == 1 && head.number() > 1 : head.number() <= number) {
-            throw new Damage("batch " + head.number() + " can't follow batch " + number);
+            throw new Damage("batch " + head.number() + " cannot follow batch " + number);
         }
         if (isFirst || explained) {
             return;
@@ -245,7 +257,7 @@ final class LogWalk {
                     head.number() == number + 2 ? named(head.echo(data)) : List.of();
             damaged(segment, at, what, named, !named.isEmpty());
         } else if (directory != null && !head.echo(data).equals(directory)) {
-            throw new Damage("the batch repeats another directory than that before it");
+            throw new Damage("the batch's echo differs from the previous batch's directory");
         }
     }
 
@@ -260,7 +272,7 @@ final class LogWalk {
             RecordHead head = RecordHead.read(record);
             RecordHead listed = cursor.next();
             if (!head.equals(listed)) {
-                throw new Damage("record " + (i + 1) + " is " + head + ", listed is " + listed);
+                throw new Damage("record " + (i + 1) + " is " + head + ", but the directory lists " + listed);
             }
             long offset = Blocks.fileOffset((long) atBlock * Blocks.DATA_BYTES + at);
             if (head.checksum() != checksum(record.limit(head.length()))) {
@@ -276,7 +288,7 @@ final class LogWalk {
             reserve.entries(segment, atBlock + Blocks.needed(entriesEnd));
         }
         if (at != end || cursor.hasNext()) {
-            throw new Damage("the batch holds more than the records that it counts");
+            throw new Damage("the batch holds more records than its header counts");
         }
     }
 
@@ -297,7 +309,9 @@ final class LogWalk {
                 Payload.wrap(body));
     }
 
-    /** The blocks of one batch or more aren't whole; says what is still known of them. */
+    /**
+     * Reports a corrupt range of one or more batches, with the records that can be identified.
+     */
     private void lost(SegmentReader reader, int from, int next) throws IOException {
         int bad = from;
         while (bad < next - 1 && reader.state(bad) == Blocks.State.INTACT) {
@@ -322,13 +336,15 @@ final class LogWalk {
                         reader.segment().name(),
                         offset(bad),
                         offset(from),
-                        "this block isn't as it was written, in a batch that may have been acknowledged",
+                        "this block is corrupt, and its batch may have been acknowledged",
                         named,
                         allNamed && !named.isEmpty());
         tell(found);
     }
 
-    /** The ending of the batch that begins at a block, if that is whole though the batch isn't. */
+    /**
+     * Returns the trailer of the corrupt batch at {@code from}, or null if it is corrupt too.
+     */
     private static @Nullable BatchFoot foot(SegmentReader reader, int from, int next)
             throws IOException {
         for (int block = from; block < next; block++) {
@@ -377,7 +393,7 @@ final class LogWalk {
                 named.add(lostRecord(cursor.next()));
             }
         } catch (Damage | BufferUnderflowException e) {
-            return named; // as far as it goes
+            return named; // a partial list
         }
         return named;
     }

@@ -10,30 +10,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gathers records into a batch, makes the batch durable with one write and one sync, and goes from
- * one segment to the next. A batch is written only after the sync of the one before returned: so an
- * intact batch proves that everything before it was synced, which recovery relies on. It may be
- * filled before that: then its records stand behind a batch that isn't durable yet, and become
- * durable with the next flush, not with that one.
+ * Collects records into batches, makes each batch durable with one write and one sync, and rolls over to new segments.
+ *
+ * <p>A batch is written only after the previous batch's sync has returned. Recovery relies on this: an intact batch proves that everything before it was synced. The next batch may be filled during that sync; its records become durable with the following flush.
  */
 final class LogWriter {
     private static final int MOST_BATCH_BLOCKS = (4 << 20) / Blocks.BYTES;
 
     /**
-     * A checkpoint is one batch if it can be, that of 40,000 groups or so: a crash leaves all of it
-     * or nothing that counts, while behind half of one only another segment could follow, for which
-     * there may be no room.
+     * A checkpoint up to this size, about 40,000 groups, is one batch and so atomic in a crash. After a partial checkpoint the log needs a new segment, for which the disk may have no space.
      */
     private static final int MOST_CHECKPOINT_BLOCKS = (16 << 20) / Blocks.BYTES;
 
-    /** Head, echo, foot and the unused rests of two blocks. */
+    /**
+     * Header, echo, footer and the unused remainders of two blocks.
+     */
     private static final int BATCH_OVERHEAD_BYTES =
             BatchHead.BYTES
                     + BatchDirectory.MOST_ECHOED_BYTES
                     + BatchHead.FOOT_BYTES
                     + 2 * Blocks.DATA_BYTES;
 
-    /** The most that the directory says of one record. */
+    /**
+     * The maximum directory size per record.
+     */
     private static final int DIRECTORY_BYTES = 37;
 
     private final Replicas replicas;
@@ -54,10 +54,14 @@ final class LogWriter {
     private long nextNumber;
     private BatchPlace previous;
 
-    /** Batches before the present one that aren't known to be durable, the oldest first. */
+    /**
+     * The sealed batches that are not yet known to be durable, oldest first.
+     */
     private final ArrayDeque<Flight> flights = new ArrayDeque<>(2);
 
-    /** Why the first of them came to nothing; null when it didn't. */
+    /**
+     * Set while the oldest sealed batch could not be written because the disk is full.
+     */
     private @Nullable DiskFullException full;
 
     LogWriter(Recovery recovery, Segments segments, SegmentSupply supply, Helpers helpers) {
@@ -74,8 +78,7 @@ final class LogWriter {
     }
 
     /**
-     * Adds a record behind all others. The batch before it may be flushed.
-     *
+     * Appends a record, flushing earlier ones first if necessary.
      * @return its {@link Place}
      */
     long write(RecordDraft record) throws IOException {
@@ -92,19 +95,17 @@ final class LogWriter {
     }
 
     /**
-     * Adds the record of an entry. The last part of a segment is the reserve, which holds all but
-     * entries while the next segment can't be made.
-     *
+     * Appends an entry record. The last part of a segment is a reserve for other records, which entries may use only once the next segment exists.
      * @return its {@link Place}
-     * @throws DiskFullException when it would take of the reserve, and nothing of it was taken
+     * @throws DiskFullException if it needs the reserve and the next segment cannot be created; the record is not appended
      */
     long writeEntry(RecordDraft record) throws IOException {
         if (!fits(record) || isHeldUp()) {
-            flush(); // so that it is known where it will stand
+            flush(); // determines the record's location
         }
         if (nextBlock + batch.blocksWith(record) > segment.reserveFrom()) {
             if (!supply.hasNext()) {
-                flush(); // which begins to make it, unless nothing was ever written here
+                flush(); // starts preallocation, unless nothing was written yet
             }
             supply.awaitNext();
         }
@@ -115,26 +116,30 @@ final class LogWriter {
         return full != null;
     }
 
-    /** Whether all that was written is durable. */
+    /**
+     * Returns whether all appended records are durable.
+     */
     boolean isClean() {
         return flights.isEmpty() && batch.isEmpty();
     }
 
-    /** Why there was no room for the last write, which is tried again; null when there was. */
+    /**
+     * Returns the disk-full error of a write that awaits a retry, or null if there is none.
+     */
     @Nullable DiskFullException full() {
         return full;
     }
 
-    /** Remembers an index with entries that are readable from memory until they are synced. */
+    /**
+     * Registers an index to notify when its in-memory entries become durable.
+     */
     void awaitSync(EntryIndex index) {
         unsynced.add(index);
     }
 
     /**
-     * Returns once all records are durable.
-     *
-     * @throws DiskFullException when there was no room to write them. The next call goes on with
-     *     the same
+     * Makes all appended records durable.
+     * @throws DiskFullException if the disk is full; the next call retries the same batches
      */
     void flush() throws IOException {
         land(flights.size());
@@ -145,10 +150,9 @@ final class LogWriter {
     }
 
     /**
-     * Returns once all records are durable that were written before the call.
-     *
-     * @param meanwhile is called unless it isn't worth it, and may write more
-     * @throws DiskFullException as the other, and what was written meanwhile is kept, too
+     * Makes the records appended before this call durable.
+     * @param meanwhile called during the write if the batch is large enough; may append more
+     * @throws DiskFullException if the disk is full; all records are kept for a retry
      */
     void flush(LogStore.Appending meanwhile) throws IOException {
         if (isHeldUp()) {
@@ -172,7 +176,9 @@ final class LogWriter {
         land(Math.min(own, flights.size()));
     }
 
-    /** The batch is complete, and the next one begins behind it. */
+    /**
+     * Completes the current batch and starts the next one after it.
+     */
     private void seal() {
         SealedBatch sealed =
                 new SealedBatch(batch.seal(segment, nextNumber, previous), segment, nextBlock);
@@ -183,14 +189,18 @@ final class LogWriter {
         flights.addLast(new Flight(sealed));
     }
 
-    /** Lets another thread write the last sealed batch. */
+    /**
+     * Hands the last sealed batch to a background thread.
+     */
     private void handOverLast() {
         Flight last = flights.removeLast();
         last.handOver(flights.peekLast(), helpers.writing());
         flights.addLast(last);
     }
 
-    /** Returns once so many of the sealed batches are durable. */
+    /**
+     * Waits until the oldest {@code count} sealed batches are durable.
+     */
     private void land(int count) throws IOException {
         for (int left = count; left > 0; left--) {
             SealedBatch first = flights.element().batch();
@@ -198,7 +208,7 @@ final class LogWriter {
                 flights.element().land();
             } catch (DiskFullException e) {
                 for (int each = flights.size(); each > 0; each--) {
-                    flights.addLast(new Flight(flights.removeFirst().batch())); // to be tried again
+                    flights.addLast(new Flight(flights.removeFirst().batch())); // for the retry
                 }
                 full = e;
                 throw e;
@@ -207,22 +217,22 @@ final class LogWriter {
             full = null;
             batch.written();
             unsynced.removeIf(index -> index.synced(first.end()));
-            // Not before this segment's first batch is durable, so that at most one segment is ever
-            // without any.
+            // Preallocate only after this segment has a durable batch, so that at most one segment
+            // is empty.
             supply.prepare(segment.sequence() + 1);
         }
     }
 
-    /** Returns when nothing is being written any more. */
+    /**
+     * Cancels pending writes and waits for a running one.
+     */
     void close() {
         flights.descendingIterator().forEachRemaining(Flight::giveUp);
     }
 
     /**
-     * The first segment that is still needed when all is durable: it holds the oldest entry that is
-     * kept, or one before that, and begins with a checkpoint, so it needs no other before it.
-     *
-     * @param kept one that is needed though no such entry is in it
+     * Returns the first segment still needed once everything is durable: the newest one that starts with a checkpoint and is not after the oldest live entry.
+     * @param kept a segment to retain even if it has no live entries
      */
     long firstNeeded(long kept) {
         long live = replicas.live().first(segment.sequence());
@@ -230,7 +240,7 @@ final class LogWriter {
     }
 
     /**
-     * Goes to the next segment whatever room is left, and returns once its checkpoint is durable.
+     * Rolls over to the next segment now and makes its checkpoint durable.
      */
     void beginSegment() throws IOException {
         flush();
@@ -238,13 +248,17 @@ final class LogWriter {
         flush();
     }
 
-    /** For tests, which can't have as many groups as fill two batches otherwise. */
+    /**
+     * Lowers the batch limits, so that tests can split a checkpoint with few groups.
+     */
     void limitBatches(int blocks, int checkpointBlocks) {
         mostBatchBlocks = blocks;
         mostCheckpointBlocks = checkpointBlocks;
     }
 
-    /** The one that is written to. */
+    /**
+     * Returns the active segment.
+     */
     Segment segment() {
         return segment;
     }
@@ -260,17 +274,16 @@ final class LogWriter {
 
     private long put(RecordDraft record) {
         assert fits(record, mostCheckpointBlocks)
-                : segment.name() + " has no room for " + record.length() + " bytes";
+                : segment.name() + " has no space for " + record.length() + " bytes";
         int at = batch.add(record);
         return Place.of(segment.sequence(), nextBlock * Blocks.DATA_BYTES + at);
     }
 
     /**
-     * Goes to the next segment, which begins with all replicas' present state, so that no segment
-     * but those with live entries is needed to know it.
+     * Rolls over to the next segment and starts it with a checkpoint of all replicas, so that earlier segments are needed only for their live entries.
      */
     private void roll(int recordBytes) throws IOException {
-        assert batch.isEmpty() : "a batch belongs to one segment";
+        assert batch.isEmpty() : "a batch cannot span segments";
         segment = supply.take(segment.sequence() + 1, blocksFor(checkpointBytes(), recordBytes));
         segments.add(segment);
         nextBlock = 1;
@@ -296,15 +309,17 @@ final class LogWriter {
         segments.addCheckpoint(segment.sequence());
     }
 
-    /** Flushes the batch if it would grow too large; the segment has room, it was made so. */
+    /**
+     * Appends a checkpoint record. The segment was sized to hold the whole checkpoint.
+     */
     private void repeat(RecordDraft record) throws IOException {
         if (!fits(record, mostCheckpointBlocks)) {
             try {
                 flush();
             } catch (DiskFullException e) {
-                // Its blocks were written before. To go on in the middle of a checkpoint isn't
-                // worth its trouble where the disk forgets that.
-                throw new IOException("in the middle of a checkpoint", e);
+                // The blocks are preallocated, so this is rare. Fail the log instead of resuming a
+                // partial checkpoint.
+                throw new IOException("the disk became full in the middle of a checkpoint", e);
             }
         }
         put(record);
@@ -327,9 +342,7 @@ final class LogWriter {
     }
 
     /**
-     * The blocks that a segment needs for a checkpoint and this record. One of the ordinary size is
-     * made for them, or a larger one, so that it isn't mostly checkpoint; but a smaller one that is
-     * there will do, since a full disk may have room for no other.
+     * Returns the minimum segment size for a checkpoint and one record. If they exceed a regular segment, or the checkpoint exceeds half of one, the regular size is added. Otherwise a smaller preallocated segment is acceptable, since a full disk may have no space for another.
      */
     private int blocksFor(long checkpointBytes, int recordBytes) {
         int needed = 1 + blocks(checkpointBytes + recordBytes + DIRECTORY_BYTES);

@@ -7,24 +7,26 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Something of a log that was synced and isn't there any more.
- *
- * @param code {@code LOG_CORRUPT}, {@code LOG_GAP} where a file lacks it, {@code AMNESIA} where it
- *     was removed
- * @param what file, offset and what is wrong there; at most {@link #MOST_CHARS}
- * @param unreadable whether it is only that the disk refuses to read it
+ * Describes synced log data that is no longer available.
+ * @param code {@code LOG_CORRUPT}; {@code LOG_GAP} for a missing or short file; {@code AMNESIA} for a removed replica; {@code STORAGE_FAILED} for a read error
+ * @param what the file, offset and problem, cut to {@link #MOST_CHARS}; stored in the REPLICA record of a replica that is reset
+ * @param unreadable whether the cause is a read error, so that the data may still be intact
  */
 record Loss(Fault.Code code, String what, boolean unreadable) {
     static final int MOST_CHARS = 400;
 
-    /** Logs say in these very words why a replica counts as the successor of another one. */
+    /**
+     * Part of the disk format: stored reset reasons are recognized by this exact prefix.
+     */
     private static final String OF_ANY_GROUP = "nobody knows which groups lived in this log: ";
 
     Loss {
         what = what.length() <= MOST_CHARS ? what : what.substring(0, MOST_CHARS);
     }
 
-    /** The same for a group of which nobody knows whether it was there. */
+    /**
+     * Returns this loss as it applies to a group that may or may not have been in the log.
+     */
     Loss ofAnyGroup() {
         return isOfAnyGroup() ? this : new Loss(code, OF_ANY_GROUP + what, unreadable);
     }
@@ -42,26 +44,28 @@ record Loss(Fault.Code code, String what, boolean unreadable) {
         }
         String header = segment.name() + " at offset 0 in " + disk + ": the segment's header";
         if (segment.state() == Segment.State.UNREADABLE) {
-            String what = header + " is what the disk doesn't read";
+            String what = header + " cannot be read";
             return new Loss(Fault.Code.STORAGE_FAILED, what, true);
         }
         if (part.unreadable()) {
-            return new Loss(Fault.Code.STORAGE_FAILED, where + "the disk doesn't read it", true);
+            return new Loss(Fault.Code.STORAGE_FAILED, where + "the block cannot be read", true);
         }
         if (!segment.isUsable() && !lacks(segment, 0)) {
-            return new Loss(Fault.Code.LOG_CORRUPT, header + " is damaged", false);
+            return new Loss(Fault.Code.LOG_CORRUPT, header + " is corrupt", false);
         }
         boolean beyondEnd = lacks(segment, part.offset());
         return new Loss(
                 beyondEnd ? Fault.Code.LOG_GAP : Fault.Code.LOG_CORRUPT,
                 where
                         + (beyondEnd
-                                ? "the file ends before what was synced there"
-                                : "what was synced there is damaged"),
+                                ? "the file is too short to hold its synced data"
+                                : "the synced data there is corrupt"),
                 false);
     }
 
-    /** Whether the file ends before the block there does. */
+    /**
+     * Returns whether the file ends before the end of the block at the offset.
+     */
     private static boolean lacks(Segment segment, long offset) {
         try {
             return segment.file().size() < offset + Blocks.BYTES;
@@ -70,58 +74,31 @@ record Loss(Fault.Code code, String what, boolean unreadable) {
         }
     }
 
-    /** What it means for a group of which it took entries whose positions are known. */
+    /**
+     * Returns the fault for a group that lost entries at known positions.
+     */
     Fault faultOfEntries(GroupId group, List<LogPosition> lost) {
         return new Fault(
                 code,
-                what
-                        + ". "
-                        + lost.size()
-                        + " entries of group '"
-                        + group
-                        + "' are lost with it, the first is "
-                        + lost.get(0)
-                        + ". Copies of them are asked for at the other members; until they are here this replica"
-                        + " votes, but doesn't lead, acknowledge or apply from there on. If that lasts, look whether"
-                        + " the others run; where none of them holds these entries either, only a leader of a later"
-                        + " term replaces them, and only if they were never committed.");
+                what + ". " + lost.size() + " entries of group '" + group + "' are lost; the first is " + lost.get(0) + ". Copies are requested from the other members. Until they arrive, " + "this replica votes but does not lead, and does not acknowledge or " + "apply from that entry on. If this persists, check that the other " + "members are running. If none of them has these entries, only a " + "leader of a later term can replace them, and only if they were never" + " committed.");
     }
 
-    /** What it means for one group. */
+    /**
+     * Returns the fault for a group whose replica was reset because of this loss.
+     */
     Fault faultOf(GroupId group) {
         if (code == Fault.Code.AMNESIA) {
             return new Fault(
                     code,
-                    what
-                            + ", with the votes and entries of group '"
-                            + group
-                            + "' that it held. This one is another, under another incarnation and with no vote. It"
-                            + " joins the group as a new host's would: add its node by a change of the membership,"
-                            + " or replace it if the group still names it. It founds no group: one that is to be"
-                            + " new needs a name that was never in use here.");
+                    what + ", along with its votes and entries of group '" + group + "'. This replica has a new incarnation and no vote, and joins " + "like a new host: add its node with a membership change, or " + "replace it if the group still lists it. It cannot bootstrap the " + "group; a new group needs a name that was never used on this " + "host.");
         }
         if (isOfAnyGroup()) {
             return new Fault(
                     code,
-                    what
-                            + ". If group '"
-                            + group
-                            + "' did, votes or entries that this host has acknowledged are lost, so its replica has"
-                            + " begun anew, under another incarnation and with no vote: replace this node by a"
-                            + " change of the membership. If the group is new, it isn't founded with this host"
-                            + " until that is allowed: stop the host, and see 'allow-founding' of lockstep-storage.");
+                    what + ". If group '" + group + "' was among them, votes or entries that this host acknowledged " + "are lost, so its replica was reset with a new incarnation and no" + " vote: replace this node with a membership change. If the group " + "is new, this host cannot bootstrap it until you stop the host " + "and run the 'allow-founding' command of lockstep-storage.");
         }
         return new Fault(
                 code,
-                what
-                        + ". Votes or entries that this host has acknowledged in group '"
-                        + group
-                        + "' may be lost with it, so its replica isn't the member any more that it was: it has"
-                        + " begun anew, under another incarnation, with no vote, and counts for nothing. Groups"
-                        + " that the damage didn't touch go on. Nothing was erased: what held the old replica is"
-                        + " kept, as files named damaged-* once the log needs them no more. While a majority of"
-                        + " the group's other members is healthy, replace this node by a change of the membership;"
-                        + " it becomes a voter again once it has caught up. Else keep this directory, what was set"
-                        + " aside, and the store of the state machine if it has one: they may hold the only copy.");
+                what + ". Votes or entries that this host acknowledged in group '" + group + "' may be lost, so its replica was reset with a new incarnation. It " + "has no vote and counts towards no quorum. Unaffected groups keep " + "running. Nothing was erased: the old replica's files are renamed to " + "damaged-* once the log no longer needs them. If a majority of the " + "group's other members is healthy, replace this node with a " + "membership change; it becomes a voter again once it has caught up. " + "Otherwise keep this directory, the damaged-* files and the state " + "machine's store, if it has one: they may hold the only copy.");
     }
 }

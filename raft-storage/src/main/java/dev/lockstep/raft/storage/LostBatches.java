@@ -7,11 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of the log where batches stand that aren't whole any more, in order, until it is known
- * how many they are: the number of the next batch tells. Where it is one in each part, its
- * directory is looked for, in its own ending or in the echo of the next, or made anew where its
- * records are whole; with that each of its records is known, or that it is lost. Else nobody knows
- * what was lost.
+ * Collects corrupt ranges of the log until the next intact batch's number shows how many batches they held. If each range held one batch, its directory is taken from its own trailer or the next batch's echo, or rebuilt from intact records. Each record is then either recovered or identified as lost. Otherwise the extent of the loss is unknown.
  */
 final class LostBatches {
     private final Disk disk;
@@ -33,14 +29,18 @@ final class LostBatches {
         return parts.size();
     }
 
-    /** Whether they are one batch, which is so where the next one says that it began there. */
+    /**
+     * Returns whether there is one range, starting where the next batch's predecessor starts.
+     */
     boolean isOneAt(BatchPlace previous) {
         SalvagedBatch first = parts.get(0);
         return parts.size() == 1
                 && previous.equals(new BatchPlace(first.segment().sequence(), first.from()));
     }
 
-    /** Its number, where they are one batch and its ending is whole; else {@code unknown}. */
+    /**
+     * Returns the batch number of a sole range with an intact trailer, or else {@code unknown}.
+     */
     long numberOfOne(long unknown) {
         BatchFoot foot = parts.size() == 1 ? parts.get(0).foot() : null;
         return foot == null ? unknown : foot.number();
@@ -56,13 +56,11 @@ final class LostBatches {
     }
 
     /**
-     * Goes through all parts.
-     *
-     * @param first the number of the first batch that isn't whole
-     * @param missing how many aren't, by what follows them; -1 when that isn't known
-     * @param echo what the batch behind the last part repeats of it; maybe empty
-     * @return the last part's directory; null when the parts' records aren't all known, or lost by
-     *     name
+     * Replays what can be salvaged from all ranges, and clears them.
+     * @param first the number of the first corrupt batch
+     * @param missing the number of missing batches, or -1 if unknown
+     * @param echo the echo in the batch after the last range; may be empty
+     * @return the last range's directory, or null if any lost record could not be identified
      */
     @Nullable ByteBuffer resolve(long first, long missing, ByteBuffer echo) throws IOException {
         boolean oneEach = missing == parts.size() || missing < 0;
@@ -103,7 +101,9 @@ final class LostBatches {
         return !atEnd && echo.hasRemaining() ? echo : null;
     }
 
-    /** Whether the directory could be followed to its end. */
+    /**
+     * Returns whether every record in the directory could be processed.
+     */
     private boolean replay(SalvagedBatch part, ByteBuffer directory) throws IOException {
         try {
             replay.salvaged(part, directory.duplicate(), why(part));

@@ -4,9 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Stands where a file should be and isn't: it is empty, and takes nothing.
- *
- * @param name the file's
+ * A placeholder for a missing file. It is empty and rejects writes.
+ * @param name the file name
  */
 record MissingFile(String name) implements Disk.File {
     @Override

@@ -15,12 +15,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One open of a directory. First everything is read and judged; only when nothing is refused is
- * anything written.
+ * Opens a data directory. Everything is read and validated before anything is written.
  *
- * <p>A new directory gets an identity with boot 0, then its first segment, then boot 1: so an
- * identity without segments is a first open that crashed while the boot is 0, and a lost log ever
- * after.
+ * <p>A new directory gets an identity with boot 0, then its first segment, then boot 1. An identity without segments therefore means an interrupted first open at boot 0, and a lost log at any later boot.
  */
 final class Opening {
     private final Disk disk;
@@ -29,7 +26,9 @@ final class Opening {
     private final int segmentBlocks;
     private final LogBound bound;
 
-    /** Whether the end of the log was taken away on purpose. */
+    /**
+     * Whether the end of the log was removed on purpose.
+     */
     private final boolean cut;
 
     private final List<Segment> segments = new ArrayList<>();
@@ -49,7 +48,7 @@ final class Opening {
         try {
             return open(lock, cluster, node);
         } catch (IOException | RuntimeException | Error e) {
-            // Whoever opens the directory next must not find another at work in it.
+            // Background work must end before the lock is released.
             if (supply != null) {
                 close(supply, e);
             }
@@ -77,7 +76,7 @@ final class Opening {
                 throw Refusal.gap(
                         disk,
                         IdentityFile.NAME,
-                        "it is missing, while " + names.get(0) + " is there");
+                        "it is missing, but " + names.get(0) + " exists");
             }
             identity = new HostIdentity(cluster, node, Uuids.draw(random), 0, 0);
         }
@@ -93,12 +92,12 @@ final class Opening {
         }
         if (identity.boot() == 0 && recovery != null && recovery.nextBatchNumber() > 1) {
             throw Refusal.corrupt(
-                    disk, IdentityFile.NAME, 0, "it is older than the log, which was written to");
+                    disk, IdentityFile.NAME, 0, "it is older than the log, which already holds data");
         }
         PeerTable peers = PeersFile.find(disk, cluster);
-        // From here on nothing is refused any more. What was killed may have left names that only
-        // the system's memory holds, of files that are built upon from now on. No room is needed
-        // for this, so what it throws is a disk that fails.
+        // Validation is complete. A killed process may have left unsynced directory entries for
+        // files that the log is about to rely on. This sync needs no space, so an error means a
+        // failing disk.
         disk.syncDirectory();
         if (files.contains(SegmentMaker.ASIDE)) {
             disk.delete(SegmentMaker.ASIDE);
@@ -156,7 +155,9 @@ final class Opening {
         return log;
     }
 
-    /** Those before the first may have been freed; whether they were, the log itself tells. */
+    /**
+     * Opens all segments. Recovery determines whether any before the first were freed or lost.
+     */
     private void openSegments(List<String> names, UUID host) throws IOException {
         long next = names.isEmpty() ? 0 : Segment.sequenceOf(names.get(0));
         for (String name : names) {
@@ -195,7 +196,7 @@ final class Opening {
             throws StorageException {
         if (names.isEmpty() && identity.boot() > 0) {
             throw Refusal.gap(
-                    disk, Segment.name(1), "it is missing, after " + identity.boot() + " boots");
+                    disk, Segment.name(1), "it is missing, although the host has started " + identity.boot() + " times");
         }
     }
 }

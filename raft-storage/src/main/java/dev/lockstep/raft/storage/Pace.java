@@ -5,8 +5,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps writing and reading from going faster than so many bytes a second, so that a snapshot
- * leaves the disk to the log. What was done is paid for by waiting right after it. Any thread.
+ * Limits I/O to a number of bytes per second, so that snapshots leave disk bandwidth for the log. Callers wait after each transfer. Thread-safe.
  */
 final class Pace {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
@@ -15,12 +14,14 @@ final class Pace {
     private final LongSupplier nanoTime;
     private final LongConsumer pause;
 
-    /** When what was done so far is paid for. */
+    /**
+     * The time at which the bytes transferred so far are within the rate.
+     */
     private long freeNanos;
 
     /**
      * @param bytesPerSecond at least 1
-     * @param pause waits about so many nanoseconds, or less
+     * @param pause sleeps for the given nanoseconds, and may return early
      */
     Pace(long bytesPerSecond, LongSupplier nanoTime, LongConsumer pause) {
         this.bytesPerSecond = bytesPerSecond;
@@ -33,7 +34,9 @@ final class Pace {
         return new Pace(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
     }
 
-    /** Returns when so many bytes are paid for; sooner when the thread is interrupted. */
+    /**
+     * Accounts for a transfer and waits until it is within the rate or the thread is interrupted.
+     */
     void spent(long bytes) {
         long until = pay(bytes);
         for (long left = until - nanoTime.getAsLong();

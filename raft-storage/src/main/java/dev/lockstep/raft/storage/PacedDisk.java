@@ -7,8 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * A disk that writes the snapshots that are being made at a pace, and reads them back at it to
- * prove them; and all else at once.
+ * Rate-limits the writing and verification of snapshots. Other operations pass through.
  */
 final class PacedDisk implements Disk {
     private final Disk disk;

@@ -16,28 +16,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the file {@code peers} says, and its only writer. A start that the file knows is answered at
- * once, whatever the disk does; a new one by a thread that writes, once for all that came
- * meanwhile. A write that failed is followed by another when the next one comes: each puts down all
- * that there is anew, so none builds upon a sync that failed.
+ * Checks peers' boots against the {@code peers} file, and is its only writer. A recorded boot is accepted at once, without I/O. New boots wait for a background write, which covers all that have arrived. A failed write is retried when a peer next connects; each write replaces the whole file, so none depends on a failed sync.
  */
 final class PeerMemory implements PeerBoots, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMemory.class);
 
-    /** On a disk that hangs peers come again and again, and each leaves a question behind. */
+    /**
+     * Bounds the requests that pile up when peers keep reconnecting while the disk hangs.
+     */
     private static final int MOST_WAITING = 256;
 
     private final Disk disk;
     private final Executor executor;
 
-    /** What newcomers are judged by. */
+    /**
+     * The table that boots are checked against, including those not yet durable.
+     */
     private PeerTable seen;
 
     private PeerTable durable;
     private List<Question> waiting = new ArrayList<>();
     private boolean writing;
 
-    /** Completes when nothing is written any more. */
+    /**
+     * Completes when no write is running.
+     */
     private CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
 
     /** Set once the host stops. */
@@ -47,15 +50,15 @@ final class PeerMemory implements PeerBoots, Closeable {
         void answer(@Nullable Fault fault) {
             try {
                 verdict.accept(fault);
-            } catch (RuntimeException | Error e) { // the others wait, and so may who closes this
-                LOG.error("Nobody took the verdict on {}", peer, e);
+            } catch (RuntimeException | Error e) { // must not block the other requests or close()
+                LOG.error("The callback for the boot check of node {} failed", peer, e);
             }
         }
     }
 
     /**
-     * @param found what the file says
-     * @param executor where it is written; the caller's thread in simulation
+     * @param found the file's contents
+     * @param executor runs the writes; the calling thread in simulation
      */
     PeerMemory(Disk disk, PeerTable found, Executor executor) {
         this.disk = disk;
@@ -94,7 +97,7 @@ final class PeerMemory implements PeerBoots, Closeable {
     private void begin() {
         try {
             executor.execute(this::write);
-        } catch (RuntimeException | Error e) { // nothing was written: the next one tries again
+        } catch (RuntimeException | Error e) { // nothing was written; the next request retries
             Fault fault = failed(e);
             end().forEach(question -> question.answer(fault));
         }
@@ -115,14 +118,16 @@ final class PeerMemory implements PeerBoots, Closeable {
             }
             Fault fault = write(next);
             for (Question question : asked) {
-                // Two starts of one directory may have waited together.
+                // Two conflicting boots of one directory may share a write.
                 question.answer(fault != null ? fault : next.conflictOf(question.peer()));
             }
         }
         asked.forEach(question -> question.answer(closed()));
     }
 
-    /** Returns why it couldn't be written; null when it is durable. */
+    /**
+     * Writes the table and returns null once it is durable, or the fault.
+     */
     private @Nullable Fault write(PeerTable next) {
         try {
             PeersFile.write(disk, next);
@@ -139,7 +144,9 @@ final class PeerMemory implements PeerBoots, Closeable {
         }
     }
 
-    /** Returns those that nobody will answer any more. */
+    /**
+     * Marks the writer as idle and returns the requests that it did not handle.
+     */
     private synchronized List<Question> end() {
         writing = false;
         written.complete(null);
@@ -149,8 +156,7 @@ final class PeerMemory implements PeerBoots, Closeable {
     }
 
     /**
-     * Waits until nothing is written any more, whoever interrupts that: the directory is given up
-     * then, and may be another host's.
+     * Waits uninterruptibly for a running write, because another host may own the directory afterwards.
      */
     @Override
     public void close() {
@@ -165,31 +171,25 @@ final class PeerMemory implements PeerBoots, Closeable {
     private Fault noRoom(DiskFullException why) {
         return refusal(
                 Fault.Code.DISK_FULL,
-                "could not be written for want of room: "
-                        + why.getMessage()
-                        + ". Make room on that disk; it is tried again when a peer connects");
+                "could not be written because the disk is full: " + why.getMessage() + ". Free disk space; the write is retried when a peer connects");
     }
 
     private Fault failed(Throwable cause) {
         OutOfMemoryError shortage = MemoryShortage.causeOf(cause);
         if (shortage != null) {
             return refusal(
-                    "could not be written: "
-                            + MemoryShortage.describe(shortage)
-                            + " if this recurs; it is tried again when a peer connects");
+                    "could not be written: " + MemoryShortage.describe(shortage) + " if this recurs; the write is retried when a peer connects");
         }
         return refusal(
-                "could not be written: "
-                        + cause
-                        + ". Check the disk; it is tried again when a peer connects");
+                "could not be written: " + cause + ". Check the disk; the write is retried when a peer connects");
     }
 
     private Fault hangs() {
-        return refusal("has been written for long, and isn't yet. Check the disk");
+        return refusal("is taking too long to write. Check the disk");
     }
 
     private Fault closed() {
-        return refusal("is closed, since its host stops");
+        return refusal("is closed because its host is stopping");
     }
 
     private Fault refusal(String why) {
@@ -199,12 +199,6 @@ final class PeerMemory implements PeerBoots, Closeable {
     private Fault refusal(Fault.Code code, String why) {
         return new Fault(
                 code,
-                PeersFile.NAME
-                        + " in "
-                        + disk
-                        + " "
-                        + why
-                        + ". Nothing is lost; but nobody who has started since is heard there, because it"
-                        + " would not be noticed when its directory is replaced by an older copy.");
+                PeersFile.NAME + " in " + disk + " " + why + ". Nothing is lost, but that host rejects newly started peers, " + "because it could not detect if their directories were later replaced" + " by older copies.");
     }
 }

@@ -7,14 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest start of each peer's directory.
+ * The latest boot of each peer directory.
  *
- * <p>A node that comes with another directory doesn't make the ones before forgotten: else an old
- * copy of the first could come behind a new, empty one and pass for unknown. Each directory is
- * judged by itself, since the later start of an earlier one is no harm: somebody had mounted the
- * wrong disk.
- *
- * @param boots one for each directory, the one that changed least recently first
+ * <p>A node's new directory does not evict its earlier ones. Otherwise a stale copy of an earlier directory would be accepted as unknown. Each directory is checked on its own, because returning to an earlier one with a later boot is harmless: the wrong disk was mounted in between.
+ * @param boots one per directory, least recently changed first
  */
 record PeerTable(List<HostIdentity> boots) {
     static final int MOST = 1024;
@@ -29,7 +25,9 @@ record PeerTable(List<HostIdentity> boots) {
         return boots.contains(peer.withoutPast());
     }
 
-    /** Why that start may not be taken; null when it may. */
+    /**
+     * Returns the reason to reject the boot, or null if it is acceptable.
+     */
     @Nullable Fault conflictOf(HostIdentity peer) {
         for (HostIdentity seen : boots) {
             if (peer.isOfSameDirectory(seen)) {
@@ -39,7 +37,9 @@ record PeerTable(List<HostIdentity> boots) {
         return null;
     }
 
-    /** Where there are too many, the one that changed least recently is forgotten. */
+    /**
+     * Returns a table with the boot added, evicting the least recently changed at a limit.
+     */
     PeerTable with(HostIdentity peer) {
         List<HostIdentity> next = new ArrayList<>(boots);
         next.removeIf(peer::isOfSameDirectory);

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code peers}, replaced as a whole when a peer has started. Behind the envelope:
+ * Reads and writes the {@code peers} file, which is replaced for each new peer boot. After the envelope:
  *
  * <pre>
  *  20  u32      how many follow, at most 1,024, the one that changed least recently first
@@ -35,20 +35,17 @@ final class PeersFile {
             WholeFile.ENVELOPE_BYTES + 4 + PeerTable.MOST * LARGEST_ENTRY_BYTES;
 
     private static final String WHAT_NOW =
-            " No vote and no entry is lost by that. The next start keeps the file as "
-                    + DAMAGED
-                    + " and begins it anew; until this host has seen a peer start from its right directory, it doesn't"
-                    + " notice when that is replaced by an older copy.";
+            " No votes or entries are lost. The next start renames the file to " + DAMAGED + " and creates an empty one. Until a peer has connected from its correct " + "directory, this host cannot detect that directory's replacement by an " + "older copy.";
 
     private static final WholeFile FILE =
             new WholeFile(
-                    NAME, 0x4c4f434b53545042L, 1, MOST_BYTES, "list of peers' starts", WHAT_NOW);
+                    NAME, 0x4c4f434b53545042L, 1, MOST_BYTES, "peers file", WHAT_NOW);
 
     private PeersFile() {}
 
     /**
-     * @return empty when the directory has none
-     * @throws StorageException when it is damaged or of another version
+     * Reads the table, which is empty if the file does not exist.
+     * @throws StorageException if the file is corrupt or has another format version
      */
     static PeerTable read(Disk disk, ClusterId cluster) throws IOException {
         if (!FILE.isIn(disk)) {
@@ -72,21 +69,19 @@ final class PeersFile {
                                 bytes.getLong()));
             }
             if (bytes.hasRemaining()) {
-                throw new IllegalArgumentException("something follows its entries");
+                throw new IllegalArgumentException("unexpected bytes follow its entries");
             }
             return new PeerTable(boots);
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw FILE.corrupt(disk, bytes.position(), "the list makes no sense (" + e + ")");
+            throw FILE.corrupt(disk, bytes.position(), "the peer list is malformed (" + e + ")");
         }
     }
 
     /**
-     * The same at an open, where damage is no reason to refuse: with this file nothing is lost but
-     * what it would have detected.
-     *
-     * @return null when it is damaged
-     * @throws StorageException when it is of another version
-     * @throws IOException when it isn't opened, which says nothing of what is in it
+     * Reads the table at startup. Corruption is tolerated, since it costs only the detection of stale peer directories.
+     * @return null if the file is corrupt or a read fails
+     * @throws StorageException if it has another format version
+     * @throws IOException if it cannot be opened, which does not imply corruption
      */
     static @Nullable PeerTable find(Disk disk, ClusterId cluster) throws IOException {
         try {
@@ -95,7 +90,7 @@ final class PeersFile {
             if (e.fault().code() == Fault.Code.INCOMPATIBLE_VERSION) {
                 throw e;
             }
-            LOG.error("{} in {} can't be read, and is begun anew", NAME, disk, e);
+            LOG.error("{} in {} cannot be read; starting with an empty peer list", NAME, disk, e);
             return null;
         }
     }
@@ -109,7 +104,9 @@ final class PeersFile {
         FILE.removeAside(disk);
     }
 
-    /** Makes it durable, in place of the one before. */
+    /**
+     * Replaces the file durably.
+     */
     static void write(Disk disk, PeerTable table) throws IOException {
         ByteBuffer bytes = FILE.begin();
         bytes.putInt(table.boots().size());

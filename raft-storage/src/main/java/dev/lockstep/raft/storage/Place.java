@@ -1,12 +1,12 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Where a record begins: its segment's sequence number in the upper half of a {@code long}, in the
- * lower half its offset in the segment's data bytes (block heads not counted). The index holds
- * millions of them, so it is no object.
+ * Packs a record's location into a {@code long}, since the index holds millions of them. The upper half is the segment's sequence number; the lower half is the offset in its data bytes, excluding block headers.
  */
 final class Place {
-    /** Stands for an entry that isn't on this disk any more; no segment has the number 0. */
+    /**
+     * The location of an entry whose data is lost. Segment numbers start at 1.
+     */
     static final long LOST = 0;
 
     private Place() {}

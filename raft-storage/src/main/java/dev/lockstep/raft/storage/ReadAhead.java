@@ -8,8 +8,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads files from their beginning to their end, in chunks: while one is looked at, the next is
- * fetched, and its blocks are checked. Used by one thread.
+ * Reads files sequentially in chunks. While the caller processes one chunk, the next is read and checksummed in the background. Not thread-safe.
  */
 final class ReadAhead {
     private final Executor executor;
@@ -18,16 +17,18 @@ final class ReadAhead {
     private Blocks chunk;
     private Blocks next;
 
-    /** The first block of what is being fetched into {@link #next}. */
+    /**
+     * The first block of the chunk being read into {@link #next}.
+     */
     private int nextFrom;
 
     private @Nullable CompletableFuture<Integer> fetched;
 
     /**
-     * @param file the first of them
-     * @param generation of the blocks that were written last there
-     * @param blocks of a chunk
-     * @param executor where chunks are fetched; the caller's thread in simulation
+     * @param file the first file to read
+     * @param generation the file's current generation
+     * @param blocks the chunk size
+     * @param executor runs the prefetch; the calling thread in simulation
      */
     ReadAhead(Disk.File file, long generation, int blocks, Executor executor) {
         this.file = file;
@@ -37,22 +38,25 @@ final class ReadAhead {
         this.executor = executor;
     }
 
-    /** Reads another file from now on. */
+    /**
+     * Switches to another file.
+     */
     void on(Disk.File other, long itsGeneration) {
         forget();
         file = other;
         generation = itsGeneration;
     }
 
-    /** What was read last; the next read changes it. */
+    /**
+     * Returns the last chunk read, which is valid until the next read.
+     */
     Blocks chunk() {
         return chunk;
     }
 
     /**
-     * Reads a chunk, or so many blocks of it.
-     *
-     * @return how many bytes there are; fewer at the file's end
+     * Reads up to one chunk.
+     * @return the bytes read, fewer than requested at the end of the file
      */
     int read(int from, int blocks) throws IOException {
         int wanted = blocks * Blocks.BYTES;
@@ -109,13 +113,15 @@ final class ReadAhead {
         }
     }
 
-    /** Waits for what nobody wants any more, since its buffer is wanted. */
+    /**
+     * Waits for an unneeded prefetch to end, so that its buffer can be reused.
+     */
     private void forget() {
         if (fetched != null) {
             try {
                 int unusedCount = settle(fetched);
             } catch (IOException e) {
-                // It is read again, if at all, and fails then.
+                // If the chunk is needed later, that read reports the error.
             }
         }
     }

@@ -16,11 +16,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds the replicas from the log's records, and refuses records that no correct writer can have
- * written.
+ * Rebuilds replicas from log records, and rejects records that no correct writer could have produced.
  *
- * <p>Where records are lost, a replica may come to be in doubt ({@link Doubt}): what follows is
- * then no longer applied to it, until a checkpoint says anew all that there is to know of it.
+ * <p>Lost records can make a replica's whole state unknown (see {@link Doubt}). Its later records are then skipped until a checkpoint restates it.
  */
 final class Rebuilding {
     private final NodeId node;
@@ -29,27 +27,41 @@ final class Rebuilding {
     private final TreeSet<Long> checkpoints = new TreeSet<>();
     private long segment;
 
-    /** Whose record came last, and will most likely come next. */
+    /**
+     * Caches the replica of the last record, which usually owns the next one too.
+     */
     private @Nullable ReplicaLog latest;
 
-    /** Whether the records of the present segment's checkpoint are still coming. */
+    /**
+     * Whether the current segment's checkpoint has not ended yet.
+     */
     private boolean inCheckpoint;
 
     private boolean checkpointIsWhole;
 
-    /** Whether the first segment has told, or is known to have told, which replicas there are. */
+    /**
+     * Whether the end of the first segment's checkpoint was read or identified.
+     */
     private boolean beginsWithCheckpoint;
 
-    /** Of whose replicas the present checkpoint tells. */
+    /**
+     * The groups with a REPLICA record in the current checkpoint.
+     */
     private final TreeSet<Long> saidHere = new TreeSet<>();
 
-    /** Whose replicas the present checkpoint has made or made anew, so that all of it is news. */
+    /**
+     * The groups built from the current checkpoint, whose records there are not redundant.
+     */
     private final TreeSet<Long> builtHere = new TreeSet<>();
 
-    /** Of which the present checkpoint says that nothing is left but the key. */
+    /**
+     * The groups that the current checkpoint lists as lost except for their key.
+     */
     private final TreeMap<Long, Loss> keysHere = new TreeMap<>();
 
-    /** Whose REPLICA record in the present checkpoint is lost. */
+    /**
+     * The groups whose REPLICA record in the current checkpoint is lost.
+     */
     private final TreeSet<Long> lostHere = new TreeSet<>();
 
     Rebuilding(NodeId node, Replicas replicas, long firstSegment) {
@@ -62,7 +74,9 @@ final class Rebuilding {
         return checkpoints;
     }
 
-    /** What comes now stands in that segment. */
+    /**
+     * Sets the segment that the following records belong to.
+     */
     void in(long sequence) {
         if (sequence != segment) {
             segment = sequence;
@@ -75,7 +89,9 @@ final class Rebuilding {
         }
     }
 
-    /** Whether the segment that came last doesn't tell all that those before it told. */
+    /**
+     * Returns whether the last segment's checkpoint is incomplete.
+     */
     boolean endsInCheckpoint() {
         return inCheckpoint;
     }
@@ -90,7 +106,7 @@ final class Rebuilding {
         } else if (!isUnsure(head.group())) {
             apply(head, body, place);
             if (body.hasRemaining()) {
-                throw new Damage(body.remaining() + " bytes too many in " + head);
+                throw new Damage(body.remaining() + " unexpected bytes at the end of " + head);
             }
         }
     }
@@ -119,7 +135,7 @@ final class Rebuilding {
                 replica.moveBase(base);
             }
             case ENTRY -> {
-                // One that the log holds already, the same by Log Matching, is a copy.
+                // By Log Matching, an entry at a position already in the log is a copy.
                 if (replica.index().contains(head.term(), head.index())) {
                     replica.index().relocate(head.index(), place, head.length());
                     replica.doubt().entryIsKnown(head.index());
@@ -133,11 +149,13 @@ final class Rebuilding {
         }
     }
 
-    /** A record of which nothing is left but what the directory says. */
+    /**
+     * Handles a corrupt record that is known only from the batch directory.
+     */
     void lost(RecordHead head, Loss why) throws Damage, StorageException {
         long key = head.group();
         if (head.kind() == RecordKind.CHECKPOINT_END) {
-            checkpointEnd(head); // it says no more than this
+            checkpointEnd(head); // it has no body
             return;
         }
         if (head.kind() == RecordKind.LOST) {
@@ -204,8 +222,9 @@ final class Rebuilding {
     }
 
     /**
-     * @param beforeFirst what is said of what stood in segments before the first
-     * @return whether it is known which replicas there are, as far as those segments told
+     * Finishes the replay.
+     * @param beforeFirst the loss to report for data that was in segments before the first
+     * @return whether it is known which replicas those segments held
      */
     boolean end(Loss beforeFirst) {
         boolean isKnown = firstSegment == 1 || beginsWithCheckpoint || !checkpoints.isEmpty();
@@ -214,7 +233,8 @@ final class Rebuilding {
         }
         for (ReplicaLog replica : replicas.sorted()) {
             if (replica.index().lost().isEmpty()) {
-                replica.doubt().entriesAreKnown(); // those that were lost have left the log since
+                // any lost entries were dropped or repaired since
+                replica.doubt().entriesAreKnown();
             } else {
                 replica.doubt().entries(beforeFirst);
             }
@@ -243,10 +263,7 @@ final class Rebuilding {
             demand(
                     head.index() == replicas.size()
                             ? null
-                            : "the checkpoint lists "
-                                    + head.index()
-                                    + " replicas of "
-                                    + replicas.size());
+                            : "the checkpoint lists " + head.index() + " replicas, but the log has " + replicas.size());
             checkpoints.add(segment);
             replicas.allKnown(keysHere, others);
         } else if (others != null) {
@@ -255,13 +272,12 @@ final class Rebuilding {
         for (long key : lostHere) {
             ReplicaLog replica = find(key);
             if (afterDamage && replica != null) {
-                // It may have begun anew here, and must not come back as what it was.
+                // The lost record may have been a reset, so the old incarnation must not return.
                 replica.doubt()
                         .everything(
                                 new Loss(
                                         Fault.Code.LOG_CORRUPT,
-                                        Segment.name(segment)
-                                                + ": what the checkpoint after an earlier damage said is lost",
+                                        Segment.name(segment) + ": the checkpoint written after earlier corruption " + "is damaged",
                                         false));
             }
         }
@@ -269,7 +285,9 @@ final class Rebuilding {
         beginsWithCheckpoint |= segment == firstSegment;
     }
 
-    /** Those that are read here, and were lost to whoever wrote the checkpoint. */
+    /**
+     * Drops replicas that are readable now but were lost when the checkpoint was written.
+     */
     private void forgetThoseGivenUp(boolean ofAnyKey) {
         for (ReplicaLog replica : replicas.sorted()) {
             boolean wasGivenUp = ofAnyKey || keysHere.containsKey(replica.key());
@@ -289,7 +307,7 @@ final class Rebuilding {
         }
         replicas.keepForLost(head.index());
         if (head.group() == Replicas.ANY_KEY) {
-            return; // the checkpoint's end says that, too
+            return; // also flagged in CHECKPOINT_END
         }
         keysHere.put(head.group(), Replicas.SAID_BEFORE);
         if (find(head.group()) == null) {
@@ -300,7 +318,7 @@ final class Rebuilding {
     private void replica(RecordHead head, ByteBuffer body) throws Damage {
         ReplicaRecord said = ReplicaRecord.read(head, body);
         if (body.hasRemaining()) {
-            throw new Damage(body.remaining() + " bytes too many in " + head);
+            throw new Damage(body.remaining() + " unexpected bytes at the end of " + head);
         }
         if (inCheckpoint) {
             saidHere.add(head.group());
@@ -322,23 +340,18 @@ final class Rebuilding {
         }
         replica.setBeganAnew(said.beganAnew());
         if (replica.doubt().isOfEntries()) {
-            replica.sawTimestamp(said.lastTimestampMillis()); // an entry's that is lost
+            replica.sawTimestamp(said.lastTimestampMillis()); // may come from a lost entry
         }
         String expected = said.summary(replica.lastTimestampMillis());
         if (!expected.equals(replica.summary())) {
             throw new Damage(
-                    "group '"
-                            + said.group()
-                            + "' is said to be "
-                            + expected
-                            + "; read before was "
-                            + replica.summary());
+                    "group '" + said.group() + "' is recorded as " + expected + ", but earlier records give " + replica.summary());
         }
     }
 
     /**
-     * @param describes whether there are entries that this is the only record of
-     * @param before the replica as far as it was read; null when it wasn't
+     * @param describes whether the record may describe entries that were not replayed
+     * @param before the replica as replayed so far, or null if there is none
      */
     private ReplicaLog made(ReplicaRecord said, boolean describes, @Nullable ReplicaLog before) {
         ReplicaLog made =
@@ -401,7 +414,7 @@ final class Rebuilding {
     private ReplicaLog known(RecordHead head) throws Damage {
         ReplicaLog replica = find(head.group());
         if (replica == null) {
-            throw new Damage("no replica record came before " + head);
+            throw new Damage("no replica record precedes " + head);
         }
         return replica;
     }

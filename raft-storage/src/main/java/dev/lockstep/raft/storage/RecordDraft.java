@@ -10,23 +10,32 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * The record that is being written: one object, filled again and again. Head and body are laid out
- * here; a payload stays where it is until it is copied into the batch.
+ * A reusable encoder that holds one record at a time. It encodes the header and body; an entry's payload is copied only once, directly into the batch.
  */
 final class RecordDraft implements BatchDirectory.Listed {
-    /** Head and body of an entry without its payload. */
+    /**
+     * The size of an entry record without its payload.
+     */
     static final int ENTRY_OVERHEAD_BYTES = RecordHead.BYTES + 1 + Long.BYTES;
 
-    /** In the term of a checkpoint's end: it was written by a recovery that found damage. */
+    /**
+     * A flag in the term of CHECKPOINT_END: written by a recovery that found corruption.
+     */
     static final long AFTER_DAMAGE = 1;
 
-    /** In the term of a checkpoint's end: groups may have lived here of which nothing is left. */
+    /**
+     * A flag in the term of CHECKPOINT_END: unknown groups may have been lost entirely.
+     */
     static final long GROUPS_LOST = 2;
 
-    /** In the term of what says that a group lived here: its replica was removed. */
+    /**
+     * The term of a LOST record for a replica that was removed.
+     */
     static final long REMOVED = 1;
 
-    /** More than a replica record without terms needs. */
+    /**
+     * An upper bound on a REPLICA record without its terms and reset reason.
+     */
     private static final int REPLICA_BYTES = 512;
 
     private final CRC32C crc = new CRC32C();
@@ -85,13 +94,17 @@ final class RecordDraft implements BatchDirectory.Listed {
         return finish(Payload.EMPTY);
     }
 
-    /** All that is known of a group. */
+    /**
+     * Encodes that only a group's key is left.
+     */
     RecordDraft lost(long key, long keptUpTo) {
         begin(RecordKind.LOST, key, 0, keptUpTo);
         return finish(Payload.EMPTY);
     }
 
-    /** From here on nothing of the group counts that stands before. */
+    /**
+     * Encodes a tombstone, which invalidates all earlier records of the group.
+     */
     RecordDraft removed(long key) {
         begin(RecordKind.LOST, key, REMOVED, 0);
         return finish(Payload.EMPTY);

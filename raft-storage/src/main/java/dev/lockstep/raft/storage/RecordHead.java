@@ -3,7 +3,7 @@ package dev.lockstep.raft.storage;
 import java.nio.ByteBuffer;
 
 /**
- * What every record begins with, and what the batch's directory repeats of it.
+ * The header of a record, which the batch directory repeats.
  *
  * <pre>
  *   0  u32  length of the whole record
@@ -15,16 +15,13 @@ import java.nio.ByteBuffer;
  *  33       body
  * </pre>
  *
- * The checksum doesn't cover the place, since the blocks' checksums do: so it is the same on every
- * host that holds this entry, and a peer's copy can be compared with a damaged one.
- *
- * @param length bytes of the whole record
- * @param checksum CRC-32C of the record
- * @param kind what the body says
- * @param group the group's key; 0 where no group is meant
- * @param term of an entry or hard state; of the last entry in a replica record; else 0
- * @param index of an entry; the first dropped one of a truncation; the last entry's in a replica
- *     record; the number of replicas at a checkpoint's end; else 0
+ *  Only the block checksums cover the location. An entry's record checksum is therefore the same on every host, and can validate a peer's copy of a corrupt entry.
+ * @param length the size of the whole record
+ * @param checksum the CRC-32C of the record
+ * @param kind the record type
+ * @param group the group key, or 0 for none
+ * @param term a term or flags, depending on the kind; see {@code docs/internals/disk-format.md}
+ * @param index an index, a count or a segment number, depending on the kind
  */
 record RecordHead(int length, int checksum, RecordKind kind, long group, long term, long index)
         implements BatchDirectory.Listed {
@@ -32,7 +29,9 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
     static final int CHECKSUM_AT = 4;
     static final int KIND_AT = 8;
 
-    /** As the record's own, which is slow, for what is compared with each record of the log. */
+    /**
+     * A faster {@code equals}, since recovery compares every record of the log.
+     */
     boolean isSame(RecordHead other) {
         return checksum == other.checksum
                 && index == other.index
@@ -42,7 +41,9 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
                 && term == other.term;
     }
 
-    /** Reads a head at the buffer's position and moves behind it. */
+    /**
+     * Reads a header and advances the buffer past it.
+     */
     static RecordHead read(ByteBuffer from) throws Damage {
         int length = from.getInt();
         int checksum = from.getInt();

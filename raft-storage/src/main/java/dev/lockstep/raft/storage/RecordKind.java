@@ -1,26 +1,38 @@
 package dev.lockstep.raft.storage;
 
-/** What a record of the log says. The codes stand on disk and never change. */
+/**
+ * The types of log record. The codes are stored on disk and never change.
+ */
 enum RecordKind {
-    /** A group's replica lives here; where its log stands. */
+    /**
+     * Declares a replica and summarizes its log.
+     */
     REPLICA(1),
-    /** How the group began. */
+    /**
+     * The group's bootstrap record.
+     */
     FOUNDING(2),
     /** Term and vote. */
     HARD_STATE(3),
-    /** The entries from this index on are dropped. */
+    /**
+     * Drops the entries at and after an index.
+     */
     TRUNCATE(4),
     /**
-     * One entry of the group's log; where the log holds it already, from here on it is read here.
+     * A log entry. If the log already has its position, this copy replaces the original.
      */
     ENTRY(5),
-    /** All that a segment repeats from the ones before it stands before this record. */
+    /**
+     * Ends the checkpoint at the start of a segment.
+     */
     CHECKPOINT_END(6),
     /**
-     * The entries up to this position are dropped; where none are left, the log goes on behind it.
+     * Drops the entries up to and including a position, which becomes the log's base.
      */
     BASE(7),
-    /** A group lived here of which nothing is left but its key: it was lost, or removed. */
+    /**
+     * Keeps the key of a group whose replica was lost or removed.
+     */
     LOST(8);
 
     private static final RecordKind[] BY_CODE = {

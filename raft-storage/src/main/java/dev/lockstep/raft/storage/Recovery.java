@@ -17,20 +17,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the whole log. Everything that may be refused is refused in the constructor, which changes
- * nothing; after that {@link #cut} removes the remains of a batch that a crash interrupted.
+ * Recovers the log. The constructor reads and validates all segments and changes nothing; {@link #settle} then erases a torn batch and makes the tail durable.
  *
- * <p>Segments are used one after the other, and the next is written to only when the last batch of
- * the one before is synced. So at most the last segment that was written to at all ends in a torn
- * batch; those after it were prepared and never used.
+ * <p>A segment is first written only after the previous segment's last batch is synced. So only the last written segment can end in a torn batch, and any after it were preallocated and never used.
  */
 final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-    /** What the system reads before it writes a part of it. */
+    /**
+     * The kernel reads a whole page before it writes part of one.
+     */
     private static final int PAGE_BLOCKS = DirectChannel.MOST_UNIT_BYTES / Blocks.BYTES;
 
-    /** So many of those that begin anew are named in the log. */
+    /**
+     * The maximum number of reset groups to name in the log message.
+     */
     private static final int NAMED_GROUPS = 3;
 
     private final Disk disk;
@@ -43,17 +44,18 @@ final class Recovery {
     private final int tailSegment;
     private final boolean needsNewSegment;
 
-    /** Whether something is lost where the log ends, or behind that. */
+    /**
+     * Whether data is lost at or after the end of the recovered log.
+     */
     private boolean lostAtEnd;
 
     private int current;
     private int nextBlock = 1;
 
     /**
-     * @param segments all of the directory's, in sequence, with stand-ins for those that are lost;
-     *     at least one
-     * @param executor where is read ahead
-     * @throws dev.lockstep.raft.model.StorageException when the log can't be taken up at all
+     * @param segments all segments in order, with placeholders for missing ones; at least one
+     * @param executor runs the read-ahead
+     * @throws dev.lockstep.raft.model.StorageException if the log cannot be recovered
      */
     Recovery(Disk disk, NodeId node, List<Segment> segments, Executor executor) throws IOException {
         this.disk = disk;
@@ -67,8 +69,8 @@ final class Recovery {
         for (int i = 0; i < tailSegment; i++) {
             Tail end = scan(reader.on(segments.get(i)), i);
             if (!end.holdsNothing()) {
-                scan.lose(reader, end.from(), end.until()); // a later segment holds something
-                current = i; // nothing is written over it
+                scan.lose(reader, end.from(), end.until()); // a later segment holds data
+                current = i; // never overwrite it
                 lostAtEnd = true;
                 isRotOnly = i == tailSegment - 1 && reader.isUnwritten(end.from());
             }
@@ -76,24 +78,20 @@ final class Recovery {
         this.tail = scan(reader.on(segments.get(tailSegment)), tailSegment);
         if (tail.verdict() == Tail.Verdict.ROTTEN) {
             lostAtEnd = true;
-            scan.lose(reader, tail.from(), tail.until()); // all of it was written, maybe synced
+            scan.lose(reader, tail.from(), tail.until()); // fully written, possibly synced
         }
         if (!lostAtEnd && mayLackItsEnd(segments.get(current))) {
             lostAtEnd = true;
             scan.lose(reader.on(segments.get(current)), nextBlock, nextBlock);
         }
-        // A whole batch behind the rot would say by its number whether one is missing.
+        // An intact batch after the corruption would show by its number whether one is missing.
         boolean allIsKnown = scan.end(isRotOnly && current < tailSegment);
         boolean beginningIsKnown =
                 replay.end(
                         new Loss(
                                 Fault.Code.LOG_GAP,
                                 Segment.name(first - 1)
-                                        + " in "
-                                        + disk
-                                        + ": it is missing, or was damaged and set aside, while "
-                                        + Segment.name(first)
-                                        + " needs what stood there or before",
+                                        + " in " + disk + ": it is missing, or was corrupt and quarantined, but " + Segment.name(first) + " needs data from it or before it",
                                 false));
         this.needsNewSegment =
                 lostAtEnd
@@ -105,8 +103,7 @@ final class Recovery {
     }
 
     /**
-     * Of a file that is full only its header would say that it was longer, with more in it. One
-     * that has the length of others has lost nothing.
+     * Returns whether a full segment without a header may have been truncated. Only the header records the length, but a file as long as another segment is assumed complete.
      */
     private boolean mayLackItsEnd(Segment last) {
         return last.state() == Segment.State.HEADLESS
@@ -118,7 +115,9 @@ final class Recovery {
                                                 && each.blocks() == last.blocks());
     }
 
-    /** A disk that doesn't read now may do so later: nothing is given up for lost yet. */
+    /**
+     * A read error may be transient, so it fails the open instead of resetting a replica.
+     */
     private void refuseWhatMayBeReadableYet() throws StorageException {
         List<Loss> losses = new ArrayList<>(replicas.losses());
         for (ReplicaLog replica : replicas.sorted()) {
@@ -133,8 +132,7 @@ final class Recovery {
     }
 
     /**
-     * Gives each replica that can't go on as what it was a new beginning, in memory; it is durable
-     * once the next segment's checkpoint is.
+     * Resets each replica that lost essential state. The resets become durable with the next segment's checkpoint.
      */
     void beginAnew(RandomGenerator random) {
         long last = segments.get(segments.size() - 1).sequence();
@@ -150,7 +148,7 @@ final class Recovery {
                 boolean asWitness = replica.id().isWitness();
                 UUID incarnation = asWitness ? Uuids.drawForWitness(random) : Uuids.draw(random);
                 ReplicaLog next = replica.anew(incarnation, why, replicas.live());
-                replica.index().giveUp(); // what is kept of it is kept by its segments' numbers
+                replica.index().giveUp(); // its segments are quarantined by number
                 replicas.add(next);
                 begun.add(replica.group());
                 first = first == null ? loss.faultOf(replica.group()) : first;
@@ -162,12 +160,13 @@ final class Recovery {
         replicas.setAfterDamage(true);
     }
 
-    /** Once: there may be thousands. */
+    /**
+     * Logs one message for all groups, since there may be thousands.
+     */
     private static void tell(List<GroupId> begun, Fault first) {
         int more = Math.max(0, begun.size() - NAMED_GROUPS);
         LOG.error(
-                "{} of this host's groups begin anew: {}{}. The status of each says why; that of the"
-                        + " first: {}",
+                "Reset the replicas of {} of this host's groups after data loss: " + "{}{}. Each group's status gives the cause. The first is: {}",
                 begun.size(),
                 begun.subList(0, begun.size() - more),
                 more == 0 ? "" : " and " + more + " more",
@@ -175,19 +174,22 @@ final class Recovery {
     }
 
     /**
-     * Whether the log can't go on where it ends: behind what is damaged nothing more is written,
-     * and a checkpoint must say what is known.
+     * Returns whether the log must continue in a new segment. Nothing is appended after corruption in the same segment, and a checkpoint must record the recovered state.
      */
     boolean needsNewSegment() {
         return needsNewSegment;
     }
 
-    /** Whether the last segment isn't there any more, nor any that was made behind it. */
+    /**
+     * Returns whether a segment provably existed after the last one found.
+     */
     boolean lacksLast() {
         return replay.provesOneBehind(segments.get(segments.size() - 1));
     }
 
-    /** The segments that begin with a whole checkpoint. */
+    /**
+     * Returns the segments that start with a complete checkpoint.
+     */
     NavigableSet<Long> checkpoints() {
         return replay.checkpoints();
     }
@@ -200,7 +202,9 @@ final class Recovery {
         return damaged;
     }
 
-    /** The segment of the last batch, where the next one goes if there is room. */
+    /**
+     * Returns the segment of the last batch, where writing continues.
+     */
     Segment current() {
         return segments.get(current);
     }
@@ -217,34 +221,40 @@ final class Recovery {
         return scan.last();
     }
 
-    /** What the next batch repeats of the last one; maybe empty. */
+    /**
+     * Returns the directory that the next batch must echo, which may be empty.
+     */
     ByteBuffer lastDirectory() {
         return scan.lastDirectory();
     }
 
-    /** The segment behind the current one, never used; null when none was prepared. */
+    /**
+     * Returns the preallocated segment after the current one, or null if there is none.
+     */
     @Nullable Segment prepared() {
         Segment next = current + 1 < segments.size() ? segments.get(current + 1) : null;
         return next != null && next.state() == Segment.State.USABLE ? next : null;
     }
 
-    /** The segments that hold the log, the current one last; some may be lost. */
+    /**
+     * Returns the segments up to the current one, including placeholders for lost ones.
+     */
     List<Segment> used() {
         return segments.subList(0, current + 1);
     }
 
-    /** Segments behind the prepared one; they are made anew when their turn comes. */
+    /**
+     * Returns the remaining unused segments, which are recreated when they are needed.
+     */
     List<Segment> superfluous() {
         int first = current + (prepared() == null ? 1 : 2);
         return segments.subList(Math.min(first, segments.size()), segments.size());
     }
 
     /**
-     * Makes durable what was recovered: a process that was killed may have written its last batch
-     * and not synced it, and a replica promises on what it is told of here. It is written anew,
-     * since a sync that failed then has left pages that look clean and aren't on the disk: to sync
-     * those would do nothing. What a torn batch left behind is wiped: else its blocks would look
-     * like a part of a later batch that is torn at the same place.
+     * Makes the recovered log durable before replicas act on it.
+     *
+     * <p>A killed process may have written its last batch without syncing it. That batch is rewritten first, because a failed sync leaves pages that look clean but are not on disk. A torn batch is erased, or its blocks could pass for part of a later batch torn at the same location.
      */
     void settle() throws IOException {
         tellOfHeaders();
@@ -258,14 +268,15 @@ final class Recovery {
         segment.file().sync();
     }
 
-    /** What they said is found out at each open, while their batches are whole. */
+    /**
+     * Corrupt headers are not repaired; each open reconstructs them from the batches.
+     */
     private void tellOfHeaders() {
         for (Segment segment : segments) {
             if (segment.state() == Segment.State.HEADLESS) {
                 damaged.found(segment.sequence());
                 LOG.warn(
-                        "{} in {}: its header is damaged. Nothing is lost with it, since what stands"
-                                + " behind it says the same. Check the disk",
+                        "{} in {}: its header is corrupt. Nothing is lost, because it" + " was reconstructed from the segment's batches. Check the " + "disk",
                         segment.name(),
                         disk);
             }
@@ -281,11 +292,13 @@ final class Recovery {
         }
     }
 
-    /** What was whole a moment ago may be read badly now, and must not be written so. */
+    /**
+     * Verifies the blocks again, so that a bad read is never written over intact data.
+     */
     private void readAgain(Segment segment, int block, int count, Blocks into) throws IOException {
         long position = (long) block * Blocks.BYTES;
         int whole = 0;
-        String why = "it isn't what it was a moment ago";
+        String why = "the block changed between two reads";
         try {
             int read = segment.file().read(into.first(count), position) / Blocks.BYTES;
             while (whole < read
@@ -294,7 +307,7 @@ final class Recovery {
                 whole++;
             }
         } catch (IOException e) {
-            why = "the disk doesn't read what it read a moment ago: " + e.getMessage();
+            why = "a second read of the block failed: " + e.getMessage();
         }
         if (whole < count) {
             long offset = position + (long) whole * Blocks.BYTES;
@@ -305,14 +318,13 @@ final class Recovery {
 
     private void cut(Segment segment) throws IOException {
         LOG.info(
-                "{} in {}: cut a batch at offset {}, which a crash interrupted before it was acknowledged",
+                "{} in {}: discarding the batch at offset {}, which a crash " + "interrupted before it was acknowledged",
                 segment.name(),
                 disk,
                 (long) tail.from() * Blocks.BYTES);
-        // The last block goes when the others have gone, durably: where their sync fails, zeros are
-        // seen that aren't on the disk, and the mark in its place shows the next open that there is
-        // more to wipe. Its page is written as a whole: of one that it can't read a disk takes no
-        // part.
+        // The last block holds a marker until the others are durably zeroed. If that sync fails,
+        // reads return zeros that are not on disk, and the marker tells the next open to erase
+        // again. Its page is written whole, because a partial write to an unreadable page fails.
         int last = tail.until() - 1;
         int lastPage = Math.max(tail.from(), last / PAGE_BLOCKS * PAGE_BLOCKS);
         int until = Math.min(segment.blocks(), (last / PAGE_BLOCKS + 1) * PAGE_BLOCKS);
@@ -326,7 +338,9 @@ final class Recovery {
         file.write(page.first(page.count()), (long) lastPage * Blocks.BYTES);
     }
 
-    /** Page by page, from within one that was read to where one begins. */
+    /**
+     * Zeroes a range with writes that end on page boundaries. Its first page was readable.
+     */
     private static void wipe(Disk.File file, int from, int until) throws IOException {
         int most = Math.min(SegmentReader.CHUNK_BLOCKS, until - from + PAGE_BLOCKS);
         Blocks zeros = Blocks.direct(most);
@@ -344,7 +358,7 @@ final class Recovery {
                 if (!reader.isUnwritten(1)) {
                     return last;
                 }
-                segments.set(last, segment.unused()); // it has rotted, and is made anew
+                segments.set(last, segment.unused()); // corrupt but empty, so it is recreated
             }
         }
         return 0;

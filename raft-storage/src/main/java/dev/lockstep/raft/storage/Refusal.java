@@ -5,13 +5,11 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.StorageException;
 
 /**
- * The words with which a damaged directory is refused: what, where, what it means and what to do.
+ * Builds the errors for corrupt or missing data: location, problem, consequence and remedy.
  */
 final class Refusal {
     static final String WHAT_NOW =
-            " Votes or entries that this host has acknowledged may be lost, so it neither votes nor acknowledges"
-                    + " on what is left; nothing was changed. While a majority of each group is healthy: keep the"
-                    + " directory aside, remove this node from its groups and add it again with an empty one.";
+            " Votes or entries that this host acknowledged may be lost, so it does " + "not vote or acknowledge with the remaining data; nothing was changed. If" + " a majority of each group is healthy, keep this directory elsewhere, " + "remove this node from its groups and add it again with an empty " + "directory.";
 
     private Refusal() {}
 
@@ -39,26 +37,14 @@ final class Refusal {
         return new StorageException(
                 new Fault(
                         Fault.Code.LOG_CORRUPT,
-                        "entry "
-                                + index
-                                + " is in the log in "
-                                + disk
-                                + ", and its bytes were found damaged when that was opened. It is read again once a"
-                                + " copy of another member is here."));
+                        "entry " + index + " of the log in " + disk + " is corrupt. It becomes readable once another member supplies a copy."));
     }
 
     static StorageException unreadable(Loss loss) {
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,
-                        loss.what()
-                                + ", and without it nobody can tell what this host has voted for or acknowledged."
-                                + " Nothing was changed. Mend the disk and start again. If it never reads that again,"
-                                + " have 'lockstep-storage rescue' copy what it reads to another one, and start there:"
-                                + " then the groups that the loss touches begin anew, and the others go on. Copies of"
-                                + " other tools may have zeros where nothing was read, which look like what was never"
-                                + " written: then votes and acknowledged entries would be missing without anybody"
-                                + " knowing."));
+                        problem + ". Without this data the host cannot know what it voted for " + "or acknowledged. Nothing was changed. Repair the disk and " + "restart. If the read error persists, copy the readable data " + "to another disk with 'lockstep-storage rescue' and start " + "from the copy: affected replicas are reset and the others " + "keep running. Do not copy with other tools. They may fill " + "unreadable blocks with zeros, which look unwritten, so votes" + " and acknowledged entries would be lost silently."));
     }
 
     static StorageException snapshot(Disk disk, String file, String what) {
@@ -66,33 +52,23 @@ final class Refusal {
                 new Fault(Fault.Code.SNAPSHOT_CORRUPT, file + " in " + disk + ": " + what));
     }
 
-    /** What it means for a replica that its log begins behind a snapshot which is gone. */
+    /**
+     * Returns the fault for a replica whose log starts after a snapshot that is unusable.
+     */
     static Fault withoutState(GroupId group, Fault why) {
         return new Fault(
                 why.code(),
-                why.message()
-                        + ". The state of group '"
-                        + group
-                        + "' was in it. Its log, term and vote are whole, so this replica is the member"
-                        + " that it was. A snapshot is asked for at the other members; until it is here this"
-                        + " replica votes, but doesn't lead, acknowledge, apply or serve anything. If that"
-                        + " lasts, look whether the others run; where none of them has the state either, it"
-                        + " is in a backup only.");
+                why.message() + ". It held the state of group '" + group + "'. The log, term and vote are intact, so this replica remains a " + "member. A snapshot is requested from the other members. Until it " + "arrives, this replica votes but does not lead, acknowledge, apply or" + " serve requests. If this persists, check that the other members are " + "running. If none of them has the state, restore it from a backup.");
     }
 
-    /** A file that has a segment's name and can't be one of this log. */
+    /**
+     * Returns the error for a file that is named like a segment but cannot belong to this log.
+     */
     static StorageException stray(Disk disk, String file, String next) {
         return new StorageException(
                 new Fault(
                         Fault.Code.LOG_GAP,
-                        file
-                                + " in "
-                                + disk
-                                + ": its number can't be that of a segment of this log, in which "
-                                + next
-                                + " should come there, so it seems to be no file of Lockstep's. Nothing was changed"
-                                + " and nothing is lost. If it was put there by mistake, move it elsewhere and start"
-                                + " again; if files of the log were moved away, put them back."));
+                        file + " in " + disk + ": its number cannot belong to a segment of this log, where " + next + " is expected, so it is probably not a Lockstep file. Nothing" + " was changed and nothing is lost. If it was put there by " + "mistake, move it elsewhere and restart. If log files were " + "moved away, put them back."));
     }
 
     static StorageException gap(Disk disk, String file, String what) {

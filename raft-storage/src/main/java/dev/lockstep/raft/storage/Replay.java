@@ -8,37 +8,46 @@ import java.util.NavigableSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Walks through the records of batches, whole ones and what is left of others. */
+/**
+ * Decodes the records of intact and salvaged batches and passes them to {@link Rebuilding}.
+ */
 final class Replay {
     private final Rebuilding rebuilding;
     private final CRC32C crc = new CRC32C();
     private final ReserveUse reserve = new ReserveUse();
 
     /**
-     * @param firstSegment where the log begins; those before it were freed
+     * @param firstSegment the first segment of the log; earlier ones were freed
      */
     Replay(NodeId node, Replicas replicas, long firstSegment) {
         this.rebuilding = new Rebuilding(node, replicas, firstSegment);
     }
 
-    /** The segments that begin with a whole checkpoint. */
+    /**
+     * Returns the segments that start with a complete checkpoint.
+     */
     NavigableSet<Long> checkpoints() {
         return rebuilding.checkpoints();
     }
 
-    /** Whether there was a segment behind this one, the last that is there. */
+    /**
+     * Returns whether a segment provably existed after {@code last}.
+     */
     boolean provesOneBehind(Segment last) {
         return reserve.provesOneBehind(last.sequence());
     }
 
-    /** Whether the log ends in the midst of what a segment repeats from those before it. */
+    /**
+     * Returns whether the log ends within a checkpoint.
+     */
     boolean endsInCheckpoint() {
         return rebuilding.endsInCheckpoint();
     }
 
     /**
-     * @param data the batch's data, all of it
-     * @param atBlock where it begins in the segment
+     * Replays an intact batch.
+     * @param data all of the batch's data
+     * @param atBlock its first block in the segment
      */
     void batch(BatchHead batch, ByteBuffer data, Segment segment, int atBlock)
             throws Damage, StorageException {
@@ -47,7 +56,7 @@ final class Replay {
         } catch (BufferUnderflowException
                 | IndexOutOfBoundsException
                 | IllegalArgumentException e) {
-            throw new Damage("a record of this batch makes no sense (" + e + ")");
+            throw new Damage("a record of this batch is malformed (" + e + ")");
         }
     }
 
@@ -63,7 +72,7 @@ final class Replay {
             RecordHead head = RecordHead.read(record);
             if (!head.isSame(directory.next())) {
                 throw new Damage(
-                        "record " + (i + 1) + " isn't what the batch's directory says: " + head);
+                        "record " + (i + 1) + " differs from the batch's directory: " + head);
             }
             if (head.checksum() != checksum(record.limit(head.length()))) {
                 throw new Damage("record " + (i + 1) + " fails its checksum: " + head);
@@ -77,15 +86,14 @@ final class Replay {
         }
         if (at != end || directory.hasNext()) {
             throw new Damage(
-                    "the batch has more than the " + batch.records() + " records that it counts");
+                    "the batch has more than the " + batch.records() + " records that its header counts");
         }
     }
 
     /**
-     * The directory of a batch that isn't whole, as its records say.
-     *
-     * @param number which batch it must be
-     * @return null when it is another one, or more than one, or some record isn't whole
+     * Rebuilds the directory of a corrupt batch from its records.
+     * @param number the expected batch number
+     * @return null if the range is another batch, holds several, or has a corrupt record
      */
     @Nullable ByteBuffer directoryOf(SalvagedBatch batch, long number) {
         try {
@@ -118,10 +126,8 @@ final class Replay {
     }
 
     /**
-     * A batch that isn't whole, whose directory is known: each record is as it was written, or lost
-     * by name.
-     *
-     * @throws Damage when the records don't follow from what came before; some were taken
+     * Replays a corrupt batch with a known directory. Each record is either applied or reported lost.
+     * @throws Damage if a record is inconsistent with the log; earlier records remain applied
      */
     void salvaged(SalvagedBatch batch, ByteBuffer directory, Loss why)
             throws Damage, StorageException {
@@ -144,30 +150,35 @@ final class Replay {
         } catch (BufferUnderflowException
                 | IndexOutOfBoundsException
                 | IllegalArgumentException e) {
-            throw new Damage("a record of this batch makes no sense (" + e + ")");
+            throw new Damage("a record of this batch is malformed (" + e + ")");
         }
     }
 
-    /** Moves the record behind its head. */
+    /**
+     * Advances the buffer past the record's header.
+     */
     private boolean isWhole(RecordHead head, ByteBuffer record) throws Damage {
         return head.isSame(RecordHead.read(record)) && head.checksum() == checksum(record);
     }
 
-    /** Nobody knows what was there, so all that is not said again later is in doubt. */
+    /**
+     * Reports unidentified lost records in a segment. All state is unknown until it is restated.
+     */
     void lostUnknown(Loss why, Segment segment) {
         rebuilding.in(segment.sequence());
         rebuilding.lostUnknown(why);
     }
 
-    /** The same of whatever of all that stands before. */
+    /**
+     * Reports unidentified lost records anywhere before this point.
+     */
     void lostUnknown(Loss why) {
         rebuilding.lostUnknown(why);
     }
 
     /**
-     * At the end of the log: whatever is in doubt stays so.
-     *
-     * @return whether no more is lost than what was told before
+     * Finishes the replay. State that is still unknown is lost.
+     * @return whether nothing is lost beyond what was already reported
      */
     boolean end(Loss beforeFirst) {
         return rebuilding.end(beforeFirst);

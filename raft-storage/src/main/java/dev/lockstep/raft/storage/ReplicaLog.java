@@ -16,9 +16,7 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica as the log's records, read from the beginning, describe it. The rules of what may
- * follow what are here once: an append that breaks one is refused, and a recovered record that
- * breaks one is damage.
+ * The state of one replica that results from its log records. It also defines which record may follow which: an append that breaks a rule is rejected, and a recovered record that breaks one is corrupt.
  */
 final class ReplicaLog {
     private final GroupId group;
@@ -63,7 +61,6 @@ final class ReplicaLog {
         return hardState;
     }
 
-    /** What isn't known of it; recovery alone asks. */
     Doubt doubt() {
         return doubt;
     }
@@ -76,19 +73,25 @@ final class ReplicaLog {
         beganAnew = why;
     }
 
-    /** Whether it has promised nothing and knows of no group: it is as good as none. */
+    /**
+     * Returns whether it has no state and was never reset, so that it is equivalent to none.
+     */
     boolean isBlank() {
         return beganAnew == null && hasHeardNothing();
     }
 
-    /** Whether it has promised nothing and knows of no group. */
+    /**
+     * Returns whether it has no bootstrap record, term, vote or entry.
+     */
     boolean hasHeardNothing() {
         return founding == null
                 && hardState.equals(HardState.INITIAL)
                 && index.last().equals(LogPosition.ZERO);
     }
 
-    /** The replica that takes this one's place, which can't go on as what it was. */
+    /**
+     * Returns the empty replica that replaces this one after a reset.
+     */
     ReplicaLog anew(UUID incarnation, BeganAnew why, LiveBytes live) {
         ReplicaLog next =
                 new ReplicaLog(
@@ -96,14 +99,16 @@ final class ReplicaLog {
                         new ReplicaId(id.node(), incarnation),
                         new EntryIndex(LogPosition.ZERO, live));
         next.beganAnew = why;
-        // Which group this is doesn't depend on the replica. One that isn't known to be complete
-        // is learned again.
+        // The bootstrap record belongs to the group, not to the replica. If it is not known to be
+        // complete, it is learned again.
         next.founding =
                 founding != null && founding.complete() && !doubt.isOfFounding() ? founding : null;
         return next;
     }
 
-    /** What was read of this log before records were lost, as far as it is still held. */
+    /**
+     * Copies the still relevant entry locations and configurations replayed before a loss.
+     */
     void takePlaces(ReplicaLog before) {
         index.takePlaces(before.index);
         for (Entry configuration : before.configurations) {
@@ -114,7 +119,9 @@ final class ReplicaLog {
         }
     }
 
-    /** At least the timestamp of every entry that is or was in the log. */
+    /**
+     * Returns an upper bound on the timestamp of every entry that is or was in the log.
+     */
     long lastTimestampMillis() {
         return lastTimestampMillis;
     }
@@ -123,11 +130,13 @@ final class ReplicaLog {
         lastTimestampMillis = Math.max(lastTimestampMillis, timestampMillis);
     }
 
-    /** Remembers what is kept of an entry beside its place. */
+    /**
+     * Records an entry's timestamp, and the entry itself if it is a configuration.
+     */
     void saw(Entry entry) {
         sawTimestamp(entry.timestampMillis());
         if (entry.kind() == EntryKind.CONFIGURATION) {
-            // A copy may come again, or before the copies of earlier ones.
+            // Copies may be repeated or out of order.
             configurations.removeIf(known -> known.index() == entry.index());
             int at = configurations.size();
             while (at > 0 && configurations.get(at - 1).index() > entry.index()) {
@@ -137,7 +146,9 @@ final class ReplicaLog {
         }
     }
 
-    /** A kept entry is known by its position only from now on. */
+    /**
+     * Marks a retained entry as known only by position.
+     */
     void lose(long entry, Loss why) {
         index.lose(entry);
         doubt.entries(why);
@@ -150,7 +161,9 @@ final class ReplicaLog {
         configurations.removeIf(configuration -> configuration.index() >= from);
     }
 
-    /** Drops the entries up to a position; where none are left, the log goes on behind it. */
+    /**
+     * Drops the entries up to and including the position, which becomes the base.
+     */
     void moveBase(LogPosition base) {
         index.moveBase(base);
         configurations.removeIf(configuration -> configuration.index() <= base.index());
@@ -165,7 +178,7 @@ final class ReplicaLog {
     }
 
     /**
-     * @param lostState why the state is lost that the log begins behind; null where it isn't
+     * @param lostState why the snapshot that precedes the log is lost, or null if it is not
      */
     RecoveredReplica recovered(@Nullable SnapshotMeta snapshot, @Nullable Fault lostState) {
         List<LogPosition> lost = index.lost();
@@ -188,7 +201,9 @@ final class ReplicaLog {
                 beganAnew == null ? null : beganAnew.loss().faultOf(group));
     }
 
-    /** What a replica record says, in words. */
+    /**
+     * Describes the contents of a REPLICA record, for comparison and for messages.
+     */
     static String summary(
             UUID incarnation,
             LogPosition base,
@@ -213,8 +228,7 @@ final class ReplicaLog {
     }
 
     /**
-     * Why this hard state may not follow {@code before}; null when it may. A term that goes back,
-     * or a second vote.
+     * Returns why {@code next} may not follow {@code before}, or null if it may.
      */
     static @Nullable String refusal(HardState before, HardState next) {
         if (next.term() < before.term()) {
@@ -243,22 +257,18 @@ final class ReplicaLog {
         return null;
     }
 
-    /** Why the log may not be cut from this index on; null when it may. */
+    /**
+     * Returns why the log may not be truncated at the index, or null if it may.
+     */
     @Nullable String refusal(long truncateFrom) {
         long last = index.last().index();
         return truncateFrom > index.base().index() && truncateFrom <= last
                 ? null
-                : "truncation from "
-                        + truncateFrom
-                        + " of a log that holds "
-                        + (index.base().index() + 1)
-                        + " to "
-                        + last;
+                : "cannot truncate from " + truncateFrom + " in a log that holds " + (index.base().index() + 1) + " to " + last;
     }
 
     /**
-     * Why the log, which ends at {@code last}, may not begin behind this position; null when it
-     * may: it holds it, or no entry.
+     * Returns why the log, which ends at {@code last}, may not take this base, or null if it may. The log must contain the position, or be empty and end before it.
      */
     @Nullable String refusal(LogPosition last, LogPosition base) {
         LogPosition present = index.base();
@@ -266,49 +276,32 @@ final class ReplicaLog {
         boolean isEmpty = last.equals(present) && base.index() > last.index();
         return holds || isEmpty
                 ? null
-                : "the base "
-                        + base
-                        + " of a log that holds what is behind "
-                        + present
-                        + " up to "
-                        + last;
+                : "cannot move the base to " + base + " in a log that holds the entries after " + present + " up to " + last;
     }
 
-    /** Why a copy of this entry may not be written; null when it may. */
+    /**
+     * Returns why a copy of the entry may not be written, or null if it may.
+     */
     @Nullable String refusalOfCopy(LogPosition copy) {
         return copy.index() > index.base().index() && index.holds(copy)
                 ? null
-                : "a copy of "
-                        + copy
-                        + " for a log that doesn't hold it, behind "
-                        + index.base()
-                        + " up to "
-                        + index.last();
+                : "a copy of " + copy + " matches no entry in the log, which holds those after " + index.base() + " up to " + index.last();
     }
 
-    /** Why this entry may not follow {@code last} under this hard state; null when it may. */
+    /**
+     * Returns why the entry may not follow {@code last}, or null if it may.
+     */
     static @Nullable String refusal(LogPosition last, HardState hardState, long term, long index) {
         if (index != last.index() + 1) {
-            return "entry " + term + ":" + index + " can't follow " + last;
+            return "entry " + term + ":" + index + " cannot follow " + last;
         }
         if (term < last.term()) {
-            return "entry "
-                    + term
-                    + ":"
-                    + index
-                    + " is of an older term than "
-                    + last
-                    + " before it";
+            return "entry " + term + ":" + index + " has an older term than its predecessor " + last;
         }
         if (term > hardState.term()) {
-            // Durable in this order, or a restarted server could vote again in a term that it has
-            // written in. So a log with entries and without a hard state is damaged, too.
-            return "entry "
-                    + term
-                    + ":"
-                    + index
-                    + " is of a later term than the hard state's, "
-                    + hardState.term();
+            // The term must be durable before its entries, or a restarted server could vote again
+            // in that term. A log with entries but no hard state is therefore corrupt too.
+            return "entry " + term + ":" + index + " has a later term than the hard state's, " + hardState.term();
         }
         return null;
     }

@@ -9,15 +9,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a record of kind REPLICA says.
- *
- * @param group whose replica
- * @param incarnation the replica's
- * @param base the position before the first entry that is kept
- * @param terms the positions of the first entry of each term, which lead from the base to the last
- * @param last the last entry's position
- * @param lastTimestampMillis at least the timestamp of every entry so far
- * @param beganAnew why it isn't the replica that was here before it; null when it is the first
+ * A decoded REPLICA record.
+ * @param group the replica's group
+ * @param incarnation the replica's incarnation
+ * @param base the position before the first retained entry
+ * @param terms the position of the first retained entry of each term
+ * @param last the position of the last entry
+ * @param lastTimestampMillis an upper bound on all entry timestamps so far
+ * @param beganAnew why it replaced an earlier replica, or null if it is the first
  */
 record ReplicaRecord(
         GroupId group,
@@ -27,7 +26,9 @@ record ReplicaRecord(
         LogPosition last,
         long lastTimestampMillis,
         @Nullable BeganAnew beganAnew) {
-    /** No array, and so no {@link EntryIndex} of whoever wrote this, has more. */
+    /**
+     * The maximum array length, which no writer's {@link EntryIndex} can have exceeded.
+     */
     private static final long MOST_ENTRIES = Integer.MAX_VALUE - 8;
 
     static ReplicaRecord read(RecordHead head, ByteBuffer body) throws Damage {
@@ -35,23 +36,21 @@ record ReplicaRecord(
         LogPosition base = Bodies.position(body);
         LogPosition last = new LogPosition(head.term(), head.index());
         if (last.index() - base.index() > MOST_ENTRIES) {
-            throw new Damage("no log has all entries from " + base + " to " + last);
+            throw new Damage("too many entries for one log, from " + base + " to " + last);
         }
         List<LogPosition> terms = terms(body, base, last);
         long lastTimestampMillis = body.getLong();
         GroupId group = GroupId.of(Bodies.name(body));
         if (group.key() != head.group()) {
-            throw new Damage("group '" + group + "' doesn't have the key of " + head);
+            throw new Damage("group '" + group + "' does not have the key of " + head);
         }
         return new ReplicaRecord(
                 group, incarnation, base, terms, last, lastTimestampMillis, BeganAnew.read(body));
     }
 
     /**
-     * What it says, as far as it must be what the log says that was read.
-     *
-     * @param readTimestampMillis may be later than the record's: that of an entry which whoever
-     *     wrote the record couldn't read
+     * Describes the fields that must match the replayed log.
+     * @param readTimestampMillis the latest replayed timestamp; may exceed the record's if its writer could not read an entry
      */
     String summary(long readTimestampMillis) {
         return ReplicaLog.summary(
@@ -59,7 +58,7 @@ record ReplicaRecord(
     }
 
     /**
-     * The positions of the first entry of each term, which lead from the base to the last entry.
+     * Reads the first position of each term and checks that they lead from base to last.
      */
     private static List<LogPosition> terms(ByteBuffer body, LogPosition base, LogPosition last)
             throws Damage {
@@ -73,7 +72,7 @@ record ReplicaRecord(
                             ? first.index() == base.index() + 1 && first.term() >= base.term()
                             : first.index() > before.index() && first.term() > before.term();
             if (!follows) {
-                throw new Damage(first + " can't follow " + before + " in a replica record");
+                throw new Damage(first + " cannot follow " + before + " in a replica record");
             }
             terms.add(first);
             before = first;
@@ -83,7 +82,7 @@ record ReplicaRecord(
                         ? last.equals(base)
                         : before.term() == last.term() && before.index() <= last.index();
         if (!ends) {
-            throw new Damage("a log with terms from " + terms + " can't end at " + last);
+            throw new Damage("a log with terms from " + terms + " cannot end at " + last);
         }
         return terms;
     }

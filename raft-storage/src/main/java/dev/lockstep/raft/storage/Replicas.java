@@ -13,73 +13,85 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** All replicas that live in this log. Added to by the log's writer, read by any thread. */
+/**
+ * The replicas in the log, and the keys of lost and removed ones. The log writer thread modifies it and any thread may read it.
+ */
 final class Replicas {
-    /** Why a group is lost of which a checkpoint has told that. */
+    /**
+     * The loss of a group that a checkpoint already records.
+     */
     static final Loss SAID_BEFORE =
             new Loss(
                     Fault.Code.LOG_GAP,
-                    "this log was damaged before, and of this group nothing but its key is known",
+                    "this log was corrupted earlier, and only the key of this group " + "has survived",
                     false);
 
-    /** Why groups may be lost of which a checkpoint knows nothing. */
+    /**
+     * The possible loss of unknown groups that a checkpoint already records.
+     */
     static final Loss OTHERS_SAID_BEFORE =
             new Loss(Fault.Code.LOG_GAP, "it was damaged before", false).ofAnyGroup();
 
-    /** Stands among the keys of lost groups for those of which not even the key is known. */
+    /**
+     * The key that represents lost groups whose keys are unknown.
+     */
     static final long ANY_KEY = 0;
 
-    /** Why a replica isn't the one that was here before it, though nothing was damaged. */
+    /**
+     * The reset reason for the successor of a removed replica.
+     */
     static final Loss REMOVED =
             new Loss(Fault.Code.AMNESIA, "an earlier replica was removed from this host", false);
 
     private final ConcurrentHashMap<Long, ReplicaLog> byKey = new ConcurrentHashMap<>();
     private final LiveBytes live = new LiveBytes();
 
-    /** Where the entries of all of them are. */
     LiveBytes live() {
         return live;
     }
 
-    /** Of groups that lived here and of which no more is known than the key. */
+    /**
+     * The groups of which only the key is left.
+     */
     private final ConcurrentHashMap<Long, Loss> lost = new ConcurrentHashMap<>();
 
-    /** Of groups whose replicas were removed from here, and not made again since. */
+    /**
+     * The groups whose replicas were removed and not recreated.
+     */
     private final Set<Long> removed = ConcurrentHashMap.newKeySet();
 
-    /** The last segment that may hold something of one that is lost. */
+    /**
+     * The last segment that may hold data of a lost group.
+     */
     private volatile long lostUpTo;
 
-    /** Why groups may have lived here that nothing is known of; null when none have. */
+    /**
+     * Why unknown groups may have been lost, or null if none were.
+     */
     private volatile @Nullable Loss unknown;
 
     private volatile boolean afterDamage;
 
     /**
-     * @throws IllegalArgumentException when another group that lives here has the same key
+     * @throws IllegalArgumentException if another group in this log has the same key
      */
     @Nullable ReplicaLog find(GroupId group) {
         ReplicaLog found = byKey.get(group.key());
         if (found != null && !found.group().equals(group)) {
             throw new IllegalArgumentException(
-                    "group '"
-                            + group
-                            + "' has the same key as '"
-                            + found.group()
-                            + "', which lives here: "
-                            + "choose another name for the new one");
+                    "group '" + group + "' has the same key as '" + found.group() + "', which exists on this host: choose another name for the new group");
         }
         return found;
     }
 
     /**
-     * @throws IllegalArgumentException when no replica of the group was made here
+     * @throws IllegalArgumentException if the group has no replica in this log
      */
     ReplicaLog get(GroupId group) {
         ReplicaLog found = find(group);
         if (found == null) {
             throw new IllegalArgumentException(
-                    "group '" + group + "' has no replica here: ask for it first");
+                    "group '" + group + "' has no replica here: call LogStore.replica first");
         }
         return found;
     }
@@ -98,7 +110,9 @@ final class Replicas {
         byKey.remove(replica.key());
     }
 
-    /** Nothing that was read or written of that group until now counts any more. */
+    /**
+     * Discards all state of the group and records its removal.
+     */
     void removed(long key) {
         ReplicaLog replica = byKey.remove(key);
         if (replica != null) {
@@ -112,36 +126,45 @@ final class Replicas {
         return removed.contains(key);
     }
 
-    /** The keys of groups whose replicas were removed, ascending. */
+    /**
+     * Returns the keys of removed groups in ascending order.
+     */
     SortedSet<Long> removed() {
         return new TreeSet<>(removed);
     }
 
-    /** Those of them of which none can have been made since, and be among what is lost. */
+    /**
+     * Returns the removed groups that cannot have been recreated in a lost part of the log.
+     */
     SortedSet<Long> removedForGood() {
         SortedSet<Long> keys = removed();
         keys.removeIf(this::mayHaveLost);
         return keys;
     }
 
-    /** A group's first record is lost, so nothing that is read of it means anything. */
+    /**
+     * Records that a group's REPLICA record is lost, which makes its other records unusable.
+     */
     void lost(long key, Loss why) {
         lost.putIfAbsent(key, why);
     }
 
-    /** Whether the group lived here and isn't known by more than its key. */
+    /**
+     * Returns whether only the group's key is left.
+     */
     boolean isLost(long key) {
         return lost.containsKey(key);
     }
 
-    /** What stands up to that segment may be all that there is of groups that are lost. */
+    /**
+     * Marks segments up to this one for quarantine: they may hold the only copy of lost groups.
+     */
     void keepForLost(long lastSegment) {
         lostUpTo = Math.max(lostUpTo, lastSegment);
     }
 
     /**
-     * The keys of groups that lived here and aren't known by more than that, ascending; {@link
-     * #ANY_KEY} among them when there may be others.
+     * Returns the keys of lost groups in ascending order, including {@link #ANY_KEY} if there may be others.
      */
     SortedSet<Long> lost() {
         TreeSet<Long> keys = new TreeSet<>(lost.keySet());
@@ -151,22 +174,25 @@ final class Replicas {
         return keys;
     }
 
-    /** Anything may have stood there, of any group. */
+    /**
+     * Records a loss that may include any record of any group.
+     */
     void lostUnknown(Loss why) {
         byKey.values().forEach(replica -> replica.doubt().everything(why));
         unknown = unknown == null ? why : unknown;
     }
 
-    /** There may be groups here that nothing is left of. */
+    /**
+     * Records that unknown groups may have been lost.
+     */
     void mayHaveOthers(Loss why) {
         unknown = unknown == null ? why : unknown;
     }
 
     /**
-     * A checkpoint has said all of every group.
-     *
-     * @param keys of which it knows no more than the keys
-     * @param but why there may be others; null when there aren't
+     * Replaces the lost groups with those of a complete checkpoint.
+     * @param keys the groups of which only the key is left
+     * @param but why there may be others, or null if there are none
      */
     void allKnown(Map<Long, Loss> keys, @Nullable Loss but) {
         lost.clear();
@@ -178,15 +204,16 @@ final class Replicas {
         return lostOf(key) != null;
     }
 
-    /** Why a replica may have been here that nothing is known of; null when none was. */
+    /**
+     * Returns why a replica of the group may have been lost, or null if none was.
+     */
     @Nullable Loss lostOf(long key) {
         Loss known = lost.get(key);
         return known != null ? known : unknown;
     }
 
     /**
-     * Why a replica that is made now isn't the first of its group here; null when it is, as far as
-     * anybody knows.
+     * Returns the reset reason for a new replica, or null if it is its group's first here.
      */
     @Nullable BeganAnew whyAnew(long key) {
         Loss loss = lost.getOrDefault(key, unknown == null ? null : unknown.ofAnyGroup());
@@ -197,8 +224,7 @@ final class Replicas {
     }
 
     /**
-     * The keys of groups that lived here before whoever lives here now, if anybody does; {@link
-     * #ANY_KEY} among them when there may be others.
+     * Returns the keys of groups that had an earlier replica here, including {@link #ANY_KEY} if there may be others.
      */
     SortedSet<Long> former() {
         SortedSet<Long> keys = lost();
@@ -211,14 +237,15 @@ final class Replicas {
         return keys;
     }
 
-    /** Whether groups may have lived here of which an earlier open had to give up everything. */
+    /**
+     * Returns whether an earlier open recorded that unknown groups may have been lost.
+     */
     boolean mayHaveGivenUpOthers() {
         return OTHERS_SAID_BEFORE.equals(unknown);
     }
 
     /**
-     * None have, but those that are known: the replicas that were made since, and have heard of no
-     * group, are the first of theirs.
+     * Declares that no unknown groups were lost. Replicas created since the loss that still have no state count as their groups' first.
      */
     void hasNoOthers() {
         unknown = null;
@@ -230,7 +257,9 @@ final class Replicas {
         }
     }
 
-    /** Why there are or may be groups of which the log doesn't know. */
+    /**
+     * Returns the causes of all known and possible losses of whole groups.
+     */
     List<Loss> losses() {
         List<Loss> all = new ArrayList<>(new TreeMap<>(lost).values());
         if (unknown != null) {
@@ -239,19 +268,25 @@ final class Replicas {
         return all;
     }
 
-    /** Whether a group is lost, or may be, of which no checkpoint says so yet. */
+    /**
+     * Returns whether a group is or may be lost, and no checkpoint records that yet.
+     */
     boolean anyIsNewlyLost() {
         return (unknown != null && !unknown.equals(OTHERS_SAID_BEFORE))
                 || lost.values().stream().anyMatch(why -> !why.equals(SAID_BEFORE));
     }
 
-    /** Whether one can't go on as what it was, and no checkpoint says so yet. */
+    /**
+     * Returns whether a replica is lost or needs a reset, and no checkpoint records that yet.
+     */
     boolean anyIsLost() {
         return anyIsNewlyLost()
                 || byKey.values().stream().anyMatch(replica -> replica.doubt().fatal() != null);
     }
 
-    /** What the next checkpoint tells of damage. */
+    /**
+     * Returns the corruption flags for the next CHECKPOINT_END.
+     */
     long checkpointFlags() {
         return (afterDamage ? RecordDraft.AFTER_DAMAGE : 0)
                 | (unknown != null ? RecordDraft.GROUPS_LOST : 0);
@@ -262,8 +297,7 @@ final class Replicas {
     }
 
     /**
-     * The last segment that may hold something of a replica that had to begin anew, or has to when
-     * its group is opened.
+     * Returns the last segment that may hold data of a replica that was reset, or that will be when its group is opened.
      */
     long keptUpTo() {
         long last = lost().isEmpty() ? 0 : lostUpTo;
@@ -278,7 +312,9 @@ final class Replicas {
         return byKey.size();
     }
 
-    /** All, by name, so that what is written of them has one order on every run. */
+    /**
+     * Returns all replicas by group name, so that writes have a deterministic order.
+     */
     List<ReplicaLog> sorted() {
         List<ReplicaLog> all = new ArrayList<>(byKey.values());
         all.sort(Comparator.comparing(ReplicaLog::group));

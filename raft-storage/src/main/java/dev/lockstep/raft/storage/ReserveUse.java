@@ -1,18 +1,15 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Knows whether there must have been a segment behind the last one that is there: no entry is in a
- * segment's reserve before the next has its name, but for one that is large, which may be among the
- * first.
+ * Detects a missing last segment. Entries use a segment's reserve only once the next segment exists. The exception is a large entry in the segment's first batch with entries.
  */
 final class ReserveUse {
     private long segment;
     private boolean isUsed;
 
     /**
-     * A batch with entries.
-     *
-     * @param until the block behind the last entry
+     * Records a batch that contains entries.
+     * @param until the block after its last entry
      */
     void entries(Segment in, int until) {
         if (in.sequence() == segment) {

@@ -12,24 +12,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tells a disk that takes no more from one that fails. Java tells them apart by the system's own
- * words only, which are those of the machine's language: so beside the English ones those count
- * that Linux has for writes to {@code /dev/full}. What isn't understood counts as a failure, which
- * is the safe side.
+ * Distinguishes a full or read-only disk from a failing one. Java exposes only the operating system's localized message, so this class matches the English texts and the text that Linux gives for a write to {@code /dev/full}. To be safe, an unknown message counts as a failure.
  */
 final class Room {
     private static final List<String> WORDS = words();
 
     private Room() {}
 
-    /** What a failed creation, write, rename or deletion was: that there is no room, or itself. */
+    /**
+     * Converts the error of a create, write, rename or delete if the cause is a full disk.
+     */
     static IOException named(Path path, IOException e) {
         return isFull(path, e)
                 ? new DiskFullException(path + ": " + e.getMessage(), e)
                 : withName(path, e);
     }
 
-    /** What the system says of a channel doesn't name its file. */
+    /**
+     * Adds the path, which channel errors omit.
+     */
     static IOException withName(Path path, IOException e) {
         return e.getClass() == IOException.class
                 ? new IOException(path + ": " + e.getMessage(), e)
@@ -50,7 +51,9 @@ final class Room {
         }
     }
 
-    /** What may still be written beside that file, as far as that is known. */
+    /**
+     * Returns the free space, or {@link Long#MAX_VALUE} if it is unknown.
+     */
     static long usableBytes(Path directory) throws IOException {
         FileStore store = store(directory);
         return store.getTotalSpace() > 0 ? store.getUsableSpace() : Long.MAX_VALUE;

@@ -6,16 +6,13 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is left of the blocks between two batches, or behind the last one, where a batch was synced
- * and isn't whole any more.
- *
- * @param segment where
+ * The readable remains of a corrupt range, between two batches or after the last one.
+ * @param segment the containing segment
  * @param from the first block
- * @param intact the blocks that are as they were written, counted from {@code from}; none where
- *     these are more than one batch has
- * @param data the data of all blocks, with zeros where they aren't intact; empty where none is
- * @param firstBad the first block, in the file, that isn't intact
- * @param unreadable whether the disk refused to read some of it
+ * @param intact the intact blocks, relative to {@code from}; empty if the range is too long for one batch
+ * @param data the data of all blocks, with zeros for corrupt ones; empty if none is intact
+ * @param firstBad the number in the file of the first block that is not intact
+ * @param unreadable whether any block had a read error
  */
 record SalvagedBatch(
         Segment segment,
@@ -24,12 +21,14 @@ record SalvagedBatch(
         ByteBuffer data,
         int firstBad,
         boolean unreadable) {
-    /** A batch is one record, or not much larger than 16 MiB; what is longer is many of them. */
+    /**
+     * A batch is one record or at most about 16 MiB, so a longer range holds several.
+     */
     private static final int MOST_BLOCKS = (80 << 20) / Blocks.BYTES;
 
     /**
-     * @param from the block that a batch begins at
-     * @param until the block behind it, or behind others that follow it
+     * @param from the first block of a batch
+     * @param until the block after the range, which may hold several batches
      */
     static SalvagedBatch read(SegmentReader reader, int from, int until) throws IOException {
         BitSet intact = new BitSet();
@@ -42,7 +41,7 @@ record SalvagedBatch(
             firstBad = good ? firstBad : Math.min(firstBad, block);
         }
         if (until - from > MOST_BLOCKS) {
-            intact.clear(); // nobody can tell these batches apart
+            intact.clear(); // the batch boundaries are unknown
         }
         ByteBuffer data =
                 ByteBuffer.allocate(intact.isEmpty() ? 0 : (until - from) * Blocks.DATA_BYTES);
@@ -53,12 +52,16 @@ record SalvagedBatch(
                 reader.segment(), from, intact, data.clear(), firstBad, unreadable);
     }
 
-    /** Its echo and directory, if those are whole; null when they aren't. */
+    /**
+     * Returns the trailer, or null if it is corrupt.
+     */
     @Nullable BatchFoot foot() {
         return data.limit() == 0 ? null : BatchFoot.read(data, segment.sequence());
     }
 
-    /** The bytes of its data from {@code at} on; null when some of them are damaged. */
+    /**
+     * Returns a slice of the data, or null if any of it is corrupt.
+     */
     @Nullable ByteBuffer bytes(int at, int length) {
         int firstBlock = at / Blocks.DATA_BYTES;
         int end = Blocks.needed(at + length);

@@ -4,27 +4,25 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A batch as it is to stand on the disk, and where.
- *
- * @param blocks stay as they are until it is durable; as {@link BatchBuffer#seal} returns them
+ * An encoded batch and its destination.
+ * @param blocks the result of {@link BatchBuffer#seal}, unchanged until the batch is durable
  */
 record SealedBatch(ByteBuffer blocks, Segment segment, int firstBlock) {
     int bytes() {
         return blocks.remaining();
     }
 
-    /** The {@link Place} behind its last record, and before the next batch's first. */
+    /**
+     * Returns a {@link Place} after this batch's records and before the next batch's.
+     */
     long end() {
         int next = firstBlock + bytes() / Blocks.BYTES;
         return Place.of(segment.sequence(), next * Blocks.DATA_BYTES);
     }
 
     /**
-     * Returns once it is durable.
-     *
-     * @throws dev.lockstep.raft.model.DiskFullException when there was no room. Some of its blocks
-     *     may be written, so it is written again as it is, to the same place: whatever a crash
-     *     keeps of both is a torn batch or this one
+     * Writes and syncs the batch.
+     * @throws dev.lockstep.raft.model.DiskFullException if the disk is full. Some blocks may be written, so a retry must write the same bytes to the same location. A crash then leaves either this batch or a torn one
      */
     void write() throws IOException {
         int count = bytes() / Blocks.BYTES;

@@ -8,25 +8,31 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
- * One file of the log, of fixed size, open for reading and writing.
- *
- * @param header what its first block says
+ * One fixed-size file of the log, open for reading and writing.
+ * @param header the contents of block 0
  * @param file the open file
- * @param state what is known of it
+ * @param state whether and how the file can be used
  */
 record Segment(SegmentHeader header, Disk.File file, State state) {
     enum State {
-        /** It is a segment of this log. */
+        /**
+         * The header is valid.
+         */
         USABLE,
-        /** The same, though its header is damaged: its batches show what that said. */
+        /**
+         * The header is corrupt or unreadable, but was reconstructed from a batch.
+         */
         HEADLESS,
-        /** Its header is damaged, or the file is missing: this only stands where one was. */
+        /**
+         * A placeholder: the file is missing, or its corrupt header cannot be reconstructed.
+         */
         LOST,
-        /** The same, since the disk refuses to read its header. */
+        /**
+         * A placeholder: the header has a read error and cannot be reconstructed.
+         */
         UNREADABLE,
         /**
-         * Its header can't be used, or what is behind it has rotted, but nothing was ever written
-         * to it in its present use.
+         * The header or other blocks are unusable, but this generation never held a batch.
          */
         UNUSED
     }
@@ -35,12 +41,13 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         this(header, file, State.USABLE);
     }
 
-    /** Before the names of files that were damaged, or hold what is left of a replica that was. */
     static final String KEPT_PREFIX = "damaged-";
 
     private static final int RESERVED_PART = 4;
 
-    /** More than these are never lost between two that are there. */
+    /**
+     * The largest plausible run of missing segments.
+     */
     private static final long MOST_MISSING = 1 << 16;
 
     private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.log");
@@ -60,14 +67,15 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
     }
 
     /**
-     * Whether a file with this number can be of a log in which the next one should have the number
-     * {@code next}.
+     * Returns whether {@code sequence} is plausible where segment {@code next} is expected.
      */
     static boolean mayFollow(long next, long sequence) {
         return next > 0 && sequence >= next && sequence - next <= MOST_MISSING;
     }
 
-    /** One whose header can't be used is taken for lost, unless its batches show what that said. */
+    /**
+     * Opens a segment. An unusable header is reconstructed from the batches if possible.
+     */
     static Segment open(Disk disk, long sequence, UUID host) throws IOException {
         String name = name(sequence);
         Disk.File file = disk.open(name);
@@ -83,15 +91,15 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         }
     }
 
-    /** Stands for a file that isn't there. */
+    /**
+     * Returns a placeholder for a missing file.
+     */
     static Segment missing(long sequence, UUID host) {
         return new Segment(unknown(sequence, 2, host), new MissingFile(name(sequence)), State.LOST);
     }
 
     /**
-     * A file is the segment with this number in one use only, so the beginning of any batch that
-     * says this number shows the generation of that. Where there is none, and one of an earlier use
-     * still stands where the first would begin, nothing was written.
+     * Reconstructs a header. A file has a given sequence number in only one generation, so any batch with that number reveals the generation. If there is none, and block 1 still starts a batch of an earlier segment, the file was recycled and not yet written.
      */
     private static Segment withoutHeader(
             long sequence, UUID host, Disk.File file, State otherwise) {
@@ -124,7 +132,9 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         }
     }
 
-    /** In which segment the batch was written that begins at the block; 0 when none is known to. */
+    /**
+     * Returns the segment number of the batch that starts at the block, or 0 if none does.
+     */
     private static long segmentWritten(Disk.File file, int block, Blocks into) {
         try {
             if (file.read(into.first(1), (long) block * Blocks.BYTES) < Blocks.BYTES) {
@@ -142,12 +152,16 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         return BatchHead.segmentIn(data.flip());
     }
 
-    /** The same file, of which is known that it was never used and isn't to be. */
+    /**
+     * Returns this segment marked as never written and unfit for use.
+     */
     Segment unused() {
         return new Segment(header, file, State.UNUSED);
     }
 
-    /** Whether it is a segment of this log; else it only stands where one was. */
+    /**
+     * Returns whether the generation is known, so that blocks can be validated.
+     */
     boolean isUsable() {
         return state == State.USABLE || state == State.HEADLESS;
     }
@@ -172,12 +186,13 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         return header.blocks();
     }
 
-    /** The first block of the reserve, which is for all but entries until the next one is there. */
+    /**
+     * Returns the first block of the reserve, closed to entries until the next segment exists.
+     */
     int reserveFrom() {
         return blocks() - blocks() / RESERVED_PART;
     }
 
-    /** What it takes of the disk. */
     long fileBytes() {
         return isMissing() ? 0 : (long) blocks() * Blocks.BYTES;
     }

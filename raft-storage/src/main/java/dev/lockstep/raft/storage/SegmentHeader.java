@@ -7,7 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Block 0 of a segment, durable before the file gets its name. Its data:
+ * Block 0 of a segment, which is durable before the file gets its final name. Its data:
  *
  * <pre>
  *   0  8 bytes  "LOCKSTWL"
@@ -19,10 +19,11 @@ import java.util.UUID;
  *  48           zeros
  * </pre>
  *
- * @param sequence the segment's place among all segments, from 1
- * @param generation drawn anew for each use of the file; never 0
- * @param blocks the file's size in blocks, this one included
- * @param host incarnation of the host's directory
+ *
+ * @param sequence the segment's sequence number, from 1
+ * @param generation random for each use of the file; never 0
+ * @param blocks the file size in blocks, including this one
+ * @param host the incarnation of the host's directory
  */
 record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
     static final int FORMAT_VERSION = 1;
@@ -39,15 +40,14 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
     }
 
     /**
-     * @throws Damage when there is no whole header
-     * @throws StorageException when the file is of another version or isn't what its name and
-     *     directory say
+     * @throws Damage if the header is incomplete or corrupt
+     * @throws StorageException if the file has another format version or does not match its name and directory
      */
     static SegmentHeader read(Disk disk, Disk.File file, String name, long sequence, UUID host)
             throws Damage, IOException {
         Blocks buffer = Blocks.direct(1);
         if (file.read(buffer.first(1), 0) < Blocks.BYTES) {
-            throw new Damage("it ends at " + file.size() + ", before its header does");
+            throw new Damage("the file ends at " + file.size() + ", within its header");
         }
         long generation = buffer.generation(0);
         if (generation == 0 || buffer.state(0, generation, 0) != Blocks.State.INTACT) {
@@ -57,7 +57,7 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
         buffer.dataTo(0, data);
         data.flip();
         if (data.getLong() != MAGIC) {
-            throw Refusal.corrupt(disk, name, Blocks.HEAD_BYTES, "this is no segment of a log");
+            throw Refusal.corrupt(disk, name, Blocks.HEAD_BYTES, "this is not a log segment");
         }
         int version = data.getInt();
         int blockBytes = data.getInt();
@@ -65,18 +65,7 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
             throw new StorageException(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            name
-                                    + " in "
-                                    + disk
-                                    + " is of format version "
-                                    + version
-                                    + " with blocks of "
-                                    + blockBytes
-                                    + " bytes; this version of Lockstep reads version "
-                                    + FORMAT_VERSION
-                                    + " with blocks of "
-                                    + Blocks.BYTES
-                                    + ". Nothing was changed. Open it with the version that wrote it."));
+                            name + " in " + disk + " has format version " + version + " with blocks of " + blockBytes + " bytes; this version of Lockstep reads version " + FORMAT_VERSION + " with blocks of " + Blocks.BYTES + ". Nothing was changed. Open it with the version that wrote it."));
         }
         long claimedSequence = data.getLong();
         long bytes = data.getLong();
@@ -86,15 +75,7 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
                     disk,
                     name,
                     Blocks.HEAD_BYTES,
-                    "this is segment "
-                            + claimedSequence
-                            + " of host incarnation "
-                            + claimedHost
-                            + ", where segment "
-                            + sequence
-                            + " of "
-                            + host
-                            + " should be");
+                    "this is segment " + claimedSequence + " of host incarnation " + claimedHost + ", but segment " + sequence + " of " + host + " is expected");
         }
         if (file.size() > bytes
                 || bytes < 2 * Blocks.BYTES
@@ -103,7 +84,7 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
                     disk,
                     name,
                     bytes,
-                    "the file has " + file.size() + " bytes where it had " + bytes);
+                    "the file has " + file.size() + " bytes, but its header specifies " + bytes);
         }
         return new SegmentHeader(sequence, generation, (int) (bytes / Blocks.BYTES), host);
     }

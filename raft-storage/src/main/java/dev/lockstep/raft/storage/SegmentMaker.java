@@ -7,23 +7,25 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes segments. The file is written whole under a name aside, synced, and renamed: a file with a
- * segment's name has its full size and its header, whatever crashes. Written with zeros rather than
- * just sized, since a sync of blocks that were written before has no file size or block map to make
- * durable, and costs half. A spare file has its blocks already, and gets a header: the generation
- * in it makes blank what stands there from earlier uses.
+ * Creates segment files. A file is written under a temporary name, synced and renamed, so a segment has its full size and header after any crash.
+ *
+ * <p>New files are filled with zeros. Later syncs then have no size or block map to persist, which halves their cost. A recycled file needs only a new header, whose generation makes its old blocks blank.
  */
 final class SegmentMaker {
     static final String ASIDE = "wal-next.tmp";
     private static final int PAGE_BLOCKS = 4096 / Blocks.BYTES;
     private static final int CHUNK_BLOCKS = (256 << 10) / Blocks.BYTES;
 
-    /** Synced in portions, or the log's own syncs would queue up behind all of the zeros. */
+    /**
+     * Zeros are synced at this interval, so that the log's syncs never wait for a whole file.
+     */
     private static final int SYNC_BLOCKS = (4 << 20) / Blocks.BYTES;
 
     private final Disk disk;
 
-    /** Whether a file that wasn't finished may still be there. One is made at a time. */
+    /**
+     * Whether an unfinished temporary file may exist. Only one segment is created at a time.
+     */
     private volatile boolean isLeft;
 
     private final UUID host;
@@ -34,13 +36,11 @@ final class SegmentMaker {
     }
 
     /**
-     * Returns once the segment is durable. It replaces a prepared one of the same sequence number.
-     *
-     * @param generation one that no use of the file ever had
-     * @param spare a file of the right size to be used again; null to make a new one
-     * @throws DiskFullException when there is no room; the spare file stays
-     * @throws IOException when anything else fails. The file that it was to be is deleted, since a
-     *     second sync of it would prove nothing; another one may be tried
+     * Creates a segment durably, replacing a preallocated one with the same number.
+     * @param generation a value that the file has never had
+     * @param spare a file of the right size to recycle, or null to create one
+     * @throws DiskFullException if the disk is full; the spare file is kept
+     * @throws IOException on any other failure. The unfinished file is deleted, since a second sync of it would prove nothing; the caller may retry with another
      */
     Segment make(long sequence, long generation, int blocks, @Nullable String spare)
             throws IOException {
@@ -71,18 +71,19 @@ final class SegmentMaker {
         return new Segment(header, openMade(Segment.name(sequence)));
     }
 
-    /** It can't be made again, so a disk that has become read-only by now is one that failed. */
+    /**
+     * The creation cannot be repeated, so a disk that is now read-only counts as failed.
+     */
     private Disk.File openMade(String name) throws IOException {
         try {
             return disk.open(name);
         } catch (DiskFullException e) {
-            throw new IOException(name + " was made, and can't be opened", e);
+            throw new IOException(name + " was created but cannot be opened", e);
         }
     }
 
     /**
-     * Whether a segment of that size seems to fit; not where that can't be found out, as for want
-     * of file handles.
+     * Returns whether a segment of this size seems to fit; false if the check itself fails, for example for lack of file descriptors.
      */
     boolean hasRoomFor(int blocks) {
         try {
@@ -92,17 +93,14 @@ final class SegmentMaker {
         }
     }
 
-    /** Doesn't fill the disk with zeros only to find that they don't fit. */
+    /**
+     * Checks the free space first, to avoid filling the disk with a segment that does not fit.
+     */
     private void begin(long bytes) throws IOException {
         long usable = disk.usableBytes();
         if (usable < bytes) {
             throw new DiskFullException(
-                    "the next segment of the log in "
-                            + disk
-                            + " takes "
-                            + bytes
-                            + " bytes, and the disk has "
-                            + usable);
+                    "the next segment of the log in " + disk + " needs " + bytes + " bytes, but the disk has " + usable + " free");
         }
         removeLeft();
     }
@@ -114,13 +112,15 @@ final class SegmentMaker {
         isLeft = false;
     }
 
-    /** What was made takes room that others may need. */
+    /**
+     * Deletes the unfinished file to release its space.
+     */
     private void giveUp(Throwable why) {
         isLeft = true;
         try {
             removeLeft();
         } catch (IOException e) {
-            why.addSuppressed(e); // the next try deletes it, or the next open
+            why.addSuppressed(e); // the next attempt or open deletes it
         }
     }
 
@@ -133,16 +133,14 @@ final class SegmentMaker {
     }
 
     /**
-     * All of the first page, since a disk that can't read it any more takes it as a whole only.
-     * What an earlier use left there stays: it shows of a segment whose header is damaged that it
-     * was never used.
+     * Rewrites the whole first page, because a partial write to an unreadable page fails. Valid old blocks are preserved: if the header is corrupted later, they show that the segment was never used.
      */
     private static void writeOver(SegmentHeader header, Disk.File file) throws IOException {
         Blocks page = Blocks.direct(Math.min(PAGE_BLOCKS, header.blocks()));
         try {
             int unused = file.read(page.first(page.count()), 0);
         } catch (IOException e) {
-            // What wasn't read is zeros.
+            // Unread blocks stay zero.
         }
         for (int i = 1; i < page.count(); i++) {
             Blocks.State state = page.state(i, page.generation(i), i);
@@ -155,8 +153,7 @@ final class SegmentMaker {
     }
 
     /**
-     * Through the page cache, which memory of the heap ensures: on a virtual disk, files that were
-     * first filled past it took half as long again to write, ever after.
+     * Fills the file from a heap buffer, which forces buffered I/O. On a virtual disk, files first filled with direct I/O took 50% longer for all later writes.
      */
     private static void write(SegmentHeader header, Disk.File file) throws IOException {
         int blocks = Math.min(CHUNK_BLOCKS, header.blocks());

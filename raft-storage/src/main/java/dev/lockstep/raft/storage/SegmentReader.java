@@ -6,8 +6,7 @@ import java.util.BitSet;
 import java.util.concurrent.Executor;
 
 /**
- * Reads a segment's blocks in order, a chunk at a time. What the file lacks, or the disk doesn't
- * read, counts as rotten: something may have been written there.
+ * Reads a segment's blocks sequentially in chunks. Missing and unreadable blocks count as corrupt, since they may have held data.
  */
 final class SegmentReader {
     static final int CHUNK_BLOCKS = (4 << 20) / Blocks.BYTES;
@@ -18,26 +17,32 @@ final class SegmentReader {
     private int chunkFrom;
     private int chunkUntil;
 
-    /** The chunk's blocks that aren't there, by their place in it. */
+    /**
+     * The blocks of the chunk that are missing or unreadable, by index in the chunk.
+     */
     private final BitSet missing = new BitSet();
 
     private boolean anyMissing;
 
-    /** Those of them that the disk refused to read. */
+    /**
+     * The subset of {@link #missing} that had read errors.
+     */
     private final BitSet unreadable = new BitSet();
 
     /**
-     * @param executor where the next chunk is read meanwhile
+     * @param executor runs the read-ahead
      */
     SegmentReader(Segment segment, Executor executor) {
-        boolean isUsual = segment.isUsable(); // else those behind it may well be larger
+        boolean isUsual = segment.isUsable(); // a placeholder may be smaller than later segments
         int blocks = isUsual ? Math.min(CHUNK_BLOCKS, segment.blocks()) : CHUNK_BLOCKS;
         this.ahead = new ReadAhead(segment.file(), segment.generation(), blocks, executor);
         this.chunk = ahead.chunk();
         this.segment = segment;
     }
 
-    /** Reads another segment from now on. */
+    /**
+     * Switches to another segment.
+     */
     SegmentReader on(Segment other) {
         segment = other;
         ahead.on(other.file(), other.generation());
@@ -62,12 +67,14 @@ final class SegmentReader {
         if (segment.isUsable()) {
             return state;
         }
-        // Without a header nobody knows the generation, so only zeros are known to be nothing.
+        // Without a header the generation is unknown, so only zeros are certainly blank.
         boolean isZero = state == Blocks.State.BLANK && chunk.generation(at) == 0;
         return isZero ? Blocks.State.BLANK : Blocks.State.ROTTEN;
     }
 
-    /** Whether nothing but the header was written in the segment's present use. */
+    /**
+     * Returns whether only the header was written in this generation.
+     */
     boolean isBlank() throws IOException {
         for (int block = 1; block < segment.blocks(); block++) {
             if (state(block) != Blocks.State.BLANK) {
@@ -78,9 +85,7 @@ final class SegmentReader {
     }
 
     /**
-     * Whether no batch was ever durable from this block on, where the next one would begin. A batch
-     * is durable with its first block, and before anything behind it is written: where that is
-     * blank, and nothing behind it intact, what isn't blank is rot where nothing was written.
+     * Returns whether no batch was ever durable at or after {@code from}, where the next batch would start. A batch, including its first block, is durable before anything after it is written. So if that block is blank and no later one is intact, any corruption is in unused space.
      */
     boolean isUnwritten(int from) throws IOException {
         for (int block = from; block < segment.blocks(); block++) {
@@ -93,7 +98,9 @@ final class SegmentReader {
         return true;
     }
 
-    /** Whether the disk refuses to read it, so that it may yet be there. */
+    /**
+     * Returns whether the block had a read error, so that it may still be intact.
+     */
     boolean isUnreadable(int block) throws IOException {
         return unreadable.get(load(block));
     }
@@ -106,7 +113,9 @@ final class SegmentReader {
         return chunk.following(load(block));
     }
 
-    /** Puts a block's data behind what the buffer holds. */
+    /**
+     * Appends a block's data to the target.
+     */
     void dataTo(int block, ByteBuffer target) throws IOException {
         chunk.dataTo(load(block), target);
     }
@@ -130,7 +139,9 @@ final class SegmentReader {
         return block - chunkFrom;
     }
 
-    /** One bad sector must not cost its neighbours. */
+    /**
+     * Reads block by block, so that one bad sector does not lose its neighbours.
+     */
     private void readSingly(int from, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             ByteBuffer one = chunk.first(i + 1).position(i * Blocks.BYTES);

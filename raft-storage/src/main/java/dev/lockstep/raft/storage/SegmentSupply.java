@@ -11,9 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the next segment ready before it is needed. Called by the log's writer; the work is done by
- * an executor. What fails there, but for want of room, is tried once more by who needs the segment:
- * the process may have been short of open files or threads for a moment, hours ago.
+ * Preallocates the next segment on an executor. Called by the log writer thread. A failure other than a full disk is retried once when the segment is needed, since the process may have been briefly out of file descriptors or threads hours earlier.
  */
 final class SegmentSupply implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentSupply.class);
@@ -25,24 +23,32 @@ final class SegmentSupply implements Closeable {
     private final Executor executor;
     private @Nullable CompletableFuture<Segment> next;
 
-    /** The sequence number of {@link #next}, and the spare file that it is made of, if of one. */
+    /**
+     * The sequence number of {@link #next}.
+     */
     private long nextSequence;
 
     private @Nullable String nextSpare;
 
-    /** Why a segment couldn't be made, until {@link #look} finds that one can. */
+    /**
+     * The last disk-full error, until {@link #look} finds space.
+     */
     private @Nullable DiskFullException full;
 
-    /** The size of the segment that couldn't be made last, when it was to be a larger one. */
+    /**
+     * The size of the oversized segment that did not fit, or 0.
+     */
     private int largerBlocks;
 
-    /** The last segment that was taken; what is made comes behind it. */
+    /**
+     * The sequence number of the last segment handed out.
+     */
     private long lastTaken;
 
     /**
-     * @param spares files of that size
-     * @param blocks the size of an ordinary segment
-     * @param executor where segments are made ahead; the caller's thread in simulation
+     * @param spares recyclable files of the regular size
+     * @param blocks the regular segment size
+     * @param executor runs the preallocation; the calling thread in simulation
      */
     SegmentSupply(
             SegmentMaker maker,
@@ -61,26 +67,34 @@ final class SegmentSupply implements Closeable {
         return blocks;
     }
 
-    /** How many files are kept to be used again. */
+    /**
+     * Returns the number of spare files.
+     */
     int spares() {
         return spares.size();
     }
 
-    /** Returns once the segment's name is gone, durably; its file may become another segment. */
+    /**
+     * Removes the segment's name durably. Its file may be recycled.
+     */
     void free(Segment segment, boolean mayReuse) throws IOException {
         spares.free(segment, mayReuse);
     }
 
-    /** Gives back a segment that was prepared in an earlier life and never used. */
+    /**
+     * Adopts an unused segment that an earlier process preallocated.
+     */
     void offer(Segment prepared) {
         next = CompletableFuture.completedFuture(prepared);
     }
 
-    /** Starts to make the segment with this number, unless one is already made or being made. */
+    /**
+     * Starts preallocating the segment, unless one was already requested.
+     */
     void prepare(long sequence) {
         if (next == null) {
-            assert sequence > lastTaken : sequence + " is in use, up to " + lastTaken;
-            // Drawn and taken here, where the order is the same on every run.
+            assert sequence > lastTaken : "segment " + sequence + " must be after segment " + lastTaken;
+            // Chosen on the calling thread to keep the order deterministic.
             long generation = generation();
             String spare = spares.take();
             nextSequence = sequence;
@@ -96,7 +110,7 @@ final class SegmentSupply implements Closeable {
                                 making.completeExceptionally(e);
                             }
                         });
-            } catch (RuntimeException | Error e) { // there is no thread to be had
+            } catch (RuntimeException | Error e) { // no thread could be started
                 if (spare != null) {
                     spares.giveBack(spare);
                     nextSpare = null;
@@ -106,24 +120,24 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /** Whether the next segment is there, or is being made, or couldn't be. */
+    /**
+     * Returns whether the next segment was requested, whatever the outcome.
+     */
     boolean hasNext() {
         return next != null;
     }
 
     /**
-     * Waits until the next segment is there, if it was asked for.
-     *
-     * @throws DiskFullException when there is no room for it
+     * Waits for the next segment, if it was requested.
+     * @throws DiskFullException if there is no space for it
      */
     void awaitNext() throws IOException {
         Segment unused = await();
     }
 
     /**
-     * Takes the next segment, waiting for it when need be, and replacing it when it is too small.
-     *
-     * @throws DiskFullException when there is no room for it; what is ready stays
+     * Takes the next segment, waiting if necessary and replacing one that is too small.
+     * @throws DiskFullException if there is no space; a preallocated segment is kept
      */
     Segment take(long sequence, int atLeastBlocks) throws IOException {
         Segment ready = await();
@@ -159,13 +173,17 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /** Why the next segment couldn't be made; null when it could, or isn't known not to be. */
+    /**
+     * Returns the disk-full error that prevents the next segment, or null if none is known.
+     */
     @Nullable DiskFullException full() {
         noteFailure();
         return full;
     }
 
-    /** Tries again what there was no room for, and finds out whether there was this time. */
+    /**
+     * Retries after a disk-full error, and clears the error once there is space.
+     */
     void look() throws IOException {
         noteFailure();
         if (full == null) {
@@ -173,7 +191,7 @@ final class SegmentSupply implements Closeable {
         }
         if (next == null || next.isDone() && !next.isCompletedExceptionally()) {
             if (largerBlocks == 0 || maker.hasRoomFor(largerBlocks)) {
-                full = null; // the next one is there, or hasn't been asked for yet
+                full = null; // the next segment exists or was not requested yet
                 largerBlocks = 0;
             }
         } else if (next.isDone()) {
@@ -193,18 +211,21 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /** Waits until it is made, or isn't. */
+    /**
+     * Waits for the preallocation and returns its failure, or null.
+     */
     private static @Nullable Throwable failureOf(CompletableFuture<Segment> making) {
         return making.handle((made, failure) -> failure).join();
     }
 
-    /** Waits until nothing is made any more, so that the directory can be given up. */
+    /**
+     * Waits for a running preallocation, so that the directory can be unlocked.
+     */
     @Override
     public void close() throws IOException {
         CompletableFuture<Segment> last = next;
         next = null;
-        // Nothing of the log depends on a segment that nobody used; the next open removes what is
-        // left of one that couldn't be made.
+        // A failure is harmless: the segment was never used, and the next open removes its remains.
         if (last != null && failureOf(last) == null) {
             last.join().file().close();
         }
@@ -225,16 +246,18 @@ final class SegmentSupply implements Closeable {
         return makeAgain(failure);
     }
 
-    /** Of another file: a sync that failed isn't tried again. */
+    /**
+     * Retries with another file, because a failed sync must not be repeated.
+     */
     private Segment makeAgain(Throwable why) throws IOException {
-        LOG.warn("{} could not be made ahead, and is made now", Segment.name(nextSequence), why);
+        LOG.warn("Preallocation of {} failed; retrying now", Segment.name(nextSequence), why);
         nextSpare = null;
         try {
             Segment made = make(nextSequence, blocks);
             next = CompletableFuture.completedFuture(made);
             return made;
         } catch (DiskFullException e) {
-            next = CompletableFuture.failedFuture(e); // which look tries again
+            next = CompletableFuture.failedFuture(e); // retried at the next check for free space
             throw e;
         }
     }

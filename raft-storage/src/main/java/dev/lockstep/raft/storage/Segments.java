@@ -12,19 +12,24 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open segments that hold the log. Added to and freed by the log's writer, read by any thread:
- * a file that is being read stays open until that is done, and isn't used for anything else.
+ * The open segments of the log. The log writer thread adds and frees them, and any thread may read them. A file is neither closed nor recycled during a read.
  */
 final class Segments implements Closeable {
     private final TreeMap<Long, Segment> bySequence = new TreeMap<>();
 
-    /** Those that begin with a whole checkpoint, and so need no other before them. */
+    /**
+     * The segments that start with a complete checkpoint, and so need no earlier segment.
+     */
     private final TreeSet<Long> checkpoints = new TreeSet<>();
 
-    /** Those in which something was found that isn't as it was written. */
+    /**
+     * The segments in which corruption or a read error was found.
+     */
     private final Set<Long> damaged = new HashSet<>();
 
-    /** How many reads each segment is lent to, freed ones included. */
+    /**
+     * The number of active reads per segment, including freed segments.
+     */
     private final Map<Segment, Integer> lent = new HashMap<>();
 
     private long bytes;
@@ -42,18 +47,24 @@ final class Segments implements Closeable {
         checkpoints.add(sequence);
     }
 
-    /** Its file becomes no other segment: there the damage could pass for that of a lost batch. */
+    /**
+     * Excludes the file from recycling, where its corruption could look like a lost batch.
+     */
     synchronized void foundDamage(long sequence) {
         damaged.add(sequence);
     }
 
-    /** The first that must stay when this one must. */
+    /**
+     * Returns the first segment that must be retained to recover the given one.
+     */
     synchronized long firstNeededBy(long sequence) {
         Long checkpoint = checkpoints.floor(sequence);
         return checkpoint == null ? bySequence.firstKey() : checkpoint;
     }
 
-    /** For a read, which must give it back; null when it was freed. */
+    /**
+     * Pins a segment until {@link #giveBack}. Returns null if it was freed.
+     */
     synchronized @Nullable Segment lend(long sequence) {
         Segment segment = bySequence.get(sequence);
         if (segment != null) {
@@ -71,10 +82,8 @@ final class Segments implements Closeable {
     }
 
     /**
-     * Forgets the first one. Its file is closed, or will be when the last read is done.
-     *
-     * @return whether the file may become another segment: nobody reads it, it has the size that it
-     *     was made with, and no damage was found
+     * Removes the first segment. Its file is closed now or after the last active read.
+     * @return whether the file may be recycled: it has no readers, its original size and no known corruption
      */
     synchronized boolean removeFirst() throws IOException {
         Segment first = bySequence.pollFirstEntry().getValue();
@@ -93,12 +102,16 @@ final class Segments implements Closeable {
         return bySequence.lastKey();
     }
 
-    /** Those before this one, in sequence. */
+    /**
+     * Returns the segments before the given one, in order.
+     */
     synchronized List<Segment> before(long sequence) {
         return List.copyOf(bySequence.headMap(sequence).values());
     }
 
-    /** What their files take. */
+    /**
+     * Returns the total file size.
+     */
     synchronized long bytes() {
         return bytes;
     }

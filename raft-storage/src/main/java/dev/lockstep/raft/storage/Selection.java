@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Entry;
 import java.util.List;
 
 /**
- * The entries of one read: first those to fetch from the disk, then those that are still in memory.
+ * The entries of one read: those on disk, followed by those still in memory.
  */
 final class Selection {
     private final long from;
@@ -19,7 +19,9 @@ final class Selection {
         this.tail = tail;
     }
 
-    /** How many are to be fetched. */
+    /**
+     * Returns the number of entries to read from disk.
+     */
     int stored() {
         return places.length;
     }
@@ -28,7 +30,9 @@ final class Selection {
         return from + i;
     }
 
-    /** Whether it is known by its position only. */
+    /**
+     * Returns whether the entry is known only by position.
+     */
     boolean isLost(int i) {
         return places[i] == Place.LOST;
     }
@@ -37,7 +41,9 @@ final class Selection {
         return Place.segment(places[i]);
     }
 
-    /** Where the record begins, in data bytes from the start of its segment. */
+    /**
+     * Returns the record's offset in its segment's data bytes.
+     */
     int dataAt(int i) {
         return Place.dataAt(places[i]);
     }

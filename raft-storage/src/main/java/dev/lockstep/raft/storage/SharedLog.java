@@ -32,16 +32,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log of all groups of one host, open. After the first failure of the disk every call fails
- * with its cause.
+ * The open write-ahead log of all groups of a host. After the first failed write or sync, every later read and write fails with that cause.
  */
 final class SharedLog implements LogStore {
     private static final Logger LOG = LoggerFactory.getLogger(SharedLog.class);
 
-    /** From there on a second batch costs less than to have the processor wait for the first. */
+    /**
+     * Above this size, a second batch costs less than leaving the CPU idle during the first.
+     */
     private static final long BYTES_PER_SYNC = 1 << 20;
 
-    /** So many looks for room pass until crowding groups are named again. */
+    /**
+     * The number of free-space checks between repeated snapshot requests.
+     */
     private static final int LOOKS_TO_ASK_AGAIN = 16;
 
     private final Disk disk;
@@ -60,13 +63,19 @@ final class SharedLog implements LogStore {
     private final DamagedSegments damaged;
     private final Cleaner cleaner;
 
-    /** Whether entries were dropped since segments were last looked through. */
+    /**
+     * Whether entries were dropped since the last search for free segments.
+     */
     private boolean mayFree;
 
-    /** Needed no more, while its name isn't gone; null for none. */
+    /**
+     * A segment that has left the log but whose file still has its name, or null.
+     */
     private @Nullable Segment freeing;
 
-    /** Whether its file may become another segment. */
+    /**
+     * Whether the file of {@link #freeing} may be recycled.
+     */
     private boolean mayReuseFreeing;
 
     private int looks;
@@ -105,25 +114,33 @@ final class SharedLog implements LogStore {
         this.cleaner = new Cleaner(replicas, segments, writer, reader, bound, damaged);
     }
 
-    /** After damage: what is known, and which replicas begin anew, is durable from here on. */
+    /**
+     * Makes the recovered state and replica resets durable in a new segment, after corruption.
+     */
     void beginSegment() throws IOException {
         change(writer::beginSegment);
         replicas.setAfterDamage(false);
     }
 
-    /** Whether no group is founded here, since it may have lived here before a damage. */
+    /**
+     * Returns whether bootstrapping is blocked because unknown groups may have been lost.
+     */
     boolean mayLackGroups() {
         return replicas.mayHaveGivenUpOthers();
     }
 
-    /** From now on only those that are known to be lost count as lost; durable on return. */
+    /**
+     * Records durably that no groups were lost other than the known ones.
+     */
     void allowFounding() throws IOException {
         checkUsable();
         replicas.hasNoOthers();
         change(writer::beginSegment);
     }
 
-    /** As {@link LogWriter#limitBatches}. */
+    /**
+     * See {@link LogWriter#limitBatches}.
+     */
     void limitBatches(int blocks, int checkpointBlocks) {
         writer.limitBatches(blocks, checkpointBlocks);
     }
@@ -136,14 +153,14 @@ final class SharedLog implements LogStore {
     @Override
     public RecoveredReplica replica(GroupId group, boolean asWitness) throws IOException {
         checkUsable();
-        change(writer::flush); // what a full disk kept back may be the group's
+        change(writer::flush); // a full disk may have delayed this group's records
         ReplicaLog replica = replicas.find(group);
         if (replica == null) {
             replica = make(group, incarnation(asWitness));
             change(writer::flush);
         }
         if (replica.beganAnew() != null && replica.hardState().term() == 0) {
-            change(() -> snapshots.setAside(group)); // the one before had them; this has none yet
+            change(() -> snapshots.setAside(group)); // they belong to the previous incarnation
         }
         SnapshotMeta snapshot;
         try {
@@ -152,7 +169,7 @@ final class SharedLog implements LogStore {
             if (e.fault().code() != Fault.Code.SNAPSHOT_CORRUPT) {
                 throw e;
             }
-            // Term, vote and log are whole, so it is the member that it was.
+            // Term, vote and log are intact, so the replica keeps its incarnation.
             return replica.recovered(null, Refusal.withoutState(group, e.fault()));
         }
         if (snapshot != null) {
@@ -177,21 +194,22 @@ final class SharedLog implements LogStore {
         return asWitness ? Uuids.drawForWitness(random) : Uuids.draw(random);
     }
 
-    /** As {@link Replicas#former}. */
+    /**
+     * See {@link Replicas#former}.
+     */
     SortedSet<Long> formerGroups() {
         return replicas.former();
     }
 
     /**
-     * Makes replicas that were in another directory before, which no host will open again.
-     *
-     * @param former what {@link #formerGroups} says of that directory
-     * @throws IllegalArgumentException when this directory was used before
+     * Creates replicas with their incarnations from another directory, which must never be opened again.
+     * @param former the other directory's {@link #formerGroups}
+     * @throws IllegalArgumentException if this directory was used before
      */
     void adopt(Map<GroupId, UUID> incarnations, SortedSet<Long> former) throws IOException {
         checkUsable();
         if (identity.boot() != 1 || replicas.size() != 0) {
-            throw new IllegalArgumentException(disk + " isn't new: a host was in it before");
+            throw new IllegalArgumentException(disk + " is not new: a host has used it before");
         }
         for (long key : former) {
             if (key != Replicas.ANY_KEY) {
@@ -208,13 +226,17 @@ final class SharedLog implements LogStore {
         }
     }
 
-    /** Of a group whose replica isn't here any more, the key is kept for ever. */
+    /**
+     * Writes a tombstone, which checkpoints repeat until the group is opened again.
+     */
     private void forget(long key) throws IOException {
         writer.write(draft.removed(key));
         replicas.removed(key);
     }
 
-    /** It is durable after the next flush. */
+    /**
+     * Creates a replica, which is durable after the next flush.
+     */
     private ReplicaLog make(GroupId group, UUID incarnation) throws IOException {
         ReplicaLog made =
                 new ReplicaLog(
@@ -225,15 +247,13 @@ final class SharedLog implements LogStore {
         change(
                 () -> {
                     writer.write(draft.replica(made));
-                    replicas.add(made); // a second record of the group may not follow
+                    replicas.add(made); // prevents a second REPLICA record for the group
                 });
         return made;
     }
 
     /**
-     * A snapshot is durable before the log is cut, and may be before the entries that it holds are.
-     * So a crash can leave a log that ends before it or is in conflict with it, and of that nothing
-     * is needed: the log goes on behind the snapshot.
+     * Restarts the log after the snapshot if it lacks the snapshot's position. A snapshot is durable before the log is compacted, and possibly before the entries that it covers. A crash can therefore leave a log that is too short or conflicts with it, and that log is not needed.
      */
     private void goOnBehind(SnapshotMeta snapshot, ReplicaLog replica) throws IOException {
         LogPosition position = snapshot.position();
@@ -241,9 +261,7 @@ final class SharedLog implements LogStore {
             throw Refusal.gap(
                     disk,
                     SnapshotName.published(replica.group(), position),
-                    "it is of a later term than the log, which knows term "
-                            + replica.hardState().term()
-                            + " as the latest: the log is older than it was");
+                    "it has a later term than the log, whose latest is term " + replica.hardState().term() + ": the log has reverted to an older state");
         }
         if (!replica.index().holds(position)) {
             long first = replica.index().base().index() + 1;
@@ -264,7 +282,9 @@ final class SharedLog implements LogStore {
         }
     }
 
-    /** A snapshot stands for what is lost before it. */
+    /**
+     * Compacts the log through the last lost entry that the snapshot covers.
+     */
     private void dropLost(SnapshotMeta snapshot, ReplicaLog replica) throws IOException {
         LogPosition last = null;
         for (LogPosition lost : replica.index().lost()) {
@@ -284,10 +304,7 @@ final class SharedLog implements LogStore {
 
     /**
      * {@inheritDoc}
-     *
-     * @throws IllegalArgumentException when what remains would not be a log: entries that don't
-     *     follow, a term that goes back, a second vote, a truncation outside of the log. Nothing of
-     *     the write is taken then
+     * @throws IllegalArgumentException if the write would make the log invalid: a gap, a lower term, a second vote or a truncation outside the log. None of the write is applied
      */
     @Override
     public void append(ReplicaWrite write) throws IOException {
@@ -354,7 +371,7 @@ final class SharedLog implements LogStore {
                         writer.flush();
                     }
                     if (!writer.isClean()) {
-                        return; // nothing is freed for the sake of what isn't durable
+                        return; // never free segments based on records that are not durable
                     }
                     boolean copied = cleaner.settle();
                     if (!damaged.areLetGo() && (isFull() || diskFull() != null)) {
@@ -373,7 +390,9 @@ final class SharedLog implements LogStore {
         return BYTES_PER_SYNC;
     }
 
-    /** Whether a sync has nothing to do but to write what was appended. */
+    /**
+     * Returns whether a sync has no reclamation to do, so that appends may overlap it.
+     */
     private boolean isFlushAll() {
         return !mayFree
                 && freeing == null
@@ -389,8 +408,7 @@ final class SharedLog implements LogStore {
         mayFree = true;
         if (first < Long.MAX_VALUE) {
             LOG.warn(
-                    "the log in {} has no more room, so {} and what else holds damaged entries doesn't"
-                            + " stay for their sake: it is set aside as {}* once nothing else is needed of it",
+                    "The log in {} is out of space. {} and other segments with " + "corrupt entries are no longer retained for repair; each is " + "renamed to {}* once its other data is no longer needed",
                     disk,
                     Segment.name(first),
                     Segment.KEPT_PREFIX);
@@ -421,10 +439,8 @@ final class SharedLog implements LogStore {
     }
 
     /**
-     * Gives up the segments of which nothing is needed any more. The name of each is gone, durably,
-     * before the next, so that none is ever missing in the middle.
-     *
-     * @return false when the disk is read-only, or too full even for that
+     * Frees unneeded segments. Each name is removed durably before the next, so that a crash never leaves a gap.
+     * @return false if the disk is read-only or too full even for this
      */
     private boolean freeSegments() throws IOException {
         long needed = writer.firstNeeded(damaged.firstKept());
@@ -438,7 +454,7 @@ final class SharedLog implements LogStore {
                 freeing = null;
             }
         } catch (DiskFullException e) {
-            return false; // its name is there; it is given up before any other
+            return false; // the same segment is retried first
         }
         return true;
     }
@@ -504,8 +520,7 @@ final class SharedLog implements LogStore {
         if (poison == null) {
             poison = new IllegalStateException("it was closed");
         }
-        // From the last one to the first: whatever fails, the lock goes when nobody is at work
-        // here.
+        // Resources close in reverse order, so the lock is released last, even after a failure.
         try (lock;
                 segments;
                 snapshots;
@@ -540,7 +555,7 @@ final class SharedLog implements LogStore {
         for (Entry copy : write.copies()) {
             long place = writer.writeEntry(draft.entry(replica.key(), copy));
             replica.saw(copy);
-            // Nobody is told of it before it is synced, so nobody reads it before.
+            // Safe before the sync: the copy is read only after it is reported durable.
             index.relocate(copy.index(), place, draft.length());
         }
         List<Entry> entries = write.entries();
@@ -559,8 +574,7 @@ final class SharedLog implements LogStore {
     }
 
     /**
-     * Runs what changes the log. Whatever it throws, nobody knows any more what the disk holds; but
-     * where there was no room, each record was taken or it wasn't, and the memory knows which.
+     * Runs a change. Any failure leaves the disk's contents unknown and stops the log, except a full disk: then each record was either accepted or not, and the in-memory state reflects which.
      */
     private void change(Change change) throws IOException {
         try {
@@ -568,7 +582,7 @@ final class SharedLog implements LogStore {
         } catch (DiskFullException e) {
             throw e;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            Throwable first = poison == null ? e : poison; // one change may run within another
+            Throwable first = poison == null ? e : poison; // changes can be nested
             poison = first;
             throw failed(first);
         } catch (Error e) {
@@ -594,14 +608,7 @@ final class SharedLog implements LogStore {
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,
-                        "the log in "
-                                + disk
-                                + " takes nothing more: "
-                                + cause
-                                + ". What wasn't acknowledged may or may"
-                                + " not be on the disk, and nothing is tried again, since after a failed sync the disk"
-                                + " may have dropped what it failed to write. Check the disk, then restart: what was"
-                                + " acknowledged is recovered."),
+                        "the log in " + disk + " has stopped: " + cause + ". Unacknowledged writes may or may not be on disk. Nothing " + "is retried, because a failed sync may have dropped the data." + " Check the disk, then restart; acknowledged writes will be " + "recovered."),
                 cause);
     }
 }

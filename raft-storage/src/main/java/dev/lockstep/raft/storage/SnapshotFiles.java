@@ -31,52 +31,62 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots in a host's directory, one file each. A file is written aside, synced, read back
- * and checked, and only then gets its name, which is synced too: so a file with a snapshot's name
- * is a whole snapshot, and survives a power loss from the moment when anybody is told of it.
+ * Stores snapshots in the host's directory, one file each. A snapshot is written to a temporary file, synced, read back and verified. Only then is it renamed and the directory synced. A published snapshot is therefore complete and durable before any caller learns of it.
  */
 final class SnapshotFiles implements SnapshotStore, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
 
-    /** The end of a file says how long it is and its checksum. */
+    /**
+     * The size of the trailer, which holds the file's length and checksum.
+     */
     private static final int END_BYTES = 13;
 
     private static final int BUFFER_BYTES = 256 << 10;
 
-    /** So much of a file that was fetched is proven at a time. */
+    /**
+     * The bytes of a download that one call verifies.
+     */
     private static final int PROVEN_BYTES = BUFFER_BYTES;
 
     private final Disk disk;
     private final SnapshotRoom room;
 
     /**
-     * The files in the directory, those that are being made too; sorted, so that those of a group
-     * stand together. Nobody else makes any, and to list them for each of many groups takes long.
+     * All snapshot files, including temporary ones, sorted so that a group's are adjacent. Cached because listing the directory for each group is slow and nothing else creates them.
      */
     private final ConcurrentSkipListSet<String> names = new ConcurrentSkipListSet<>();
 
-    /** By file name; what was read of files once, since they never change. */
+    /**
+     * Snapshot IDs by file name. Published files never change.
+     */
     private final ConcurrentHashMap<String, SnapshotId> known = new ConcurrentHashMap<>();
 
-    /** File names of those that are damaged or weren't read; the files stay as they are. */
+    /**
+     * The corrupt or unreadable files, which stay on disk but are not listed.
+     */
     private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
     private final ConcurrentHashMap<GroupId, Fetched> fetched = new ConcurrentHashMap<>();
 
-    /** From then on the directory may be another host's. */
+    /**
+     * Once set, another host may own the directory.
+     */
     private volatile boolean closed;
 
-    /** A file that is being fetched. */
     private static final class Fetched implements Closeable {
         final SnapshotId id;
         final Disk.File file;
         final OutputStream out;
         long bytes;
 
-        /** Null until all bytes are there. */
+        /**
+         * Null until all bytes have arrived.
+         */
         @Nullable InputStream readBack;
 
-        /** Null until something was read back. */
+        /**
+         * Null until verification starts.
+         */
         @Nullable SnapshotReader proof;
 
         Fetched(SnapshotId id, Disk.File file) {
@@ -105,7 +115,9 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         }
     }
 
-    /** Removes what an earlier process didn't finish. */
+    /**
+     * Deletes temporary files left by an earlier process.
+     */
     static void removeUnfinished(Disk disk) throws IOException {
         for (String name : disk.list()) {
             if (SnapshotName.isAside(name)) {
@@ -115,9 +127,8 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
     }
 
     /**
-     * Deletes those of groups that aren't here any more.
-     *
-     * @param removed the keys of groups whose replicas were removed, durably
+     * Deletes the snapshots of removed groups.
+     * @param removed the keys of groups whose removal is durable
      */
     static void deleteAll(Disk disk, Set<Long> removed) throws IOException {
         for (String name : disk.list()) {
@@ -139,14 +150,16 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
                 } catch (NoSuchFileException e) {
                     if (names.contains(name)) {
                         throw e;
-                    } // else it has been deleted since
+                    } // otherwise it was deleted concurrently
                 }
             }
         }
         return all;
     }
 
-    /** What is published of a group, damaged or not, by ascending index. */
+    /**
+     * Returns the positions of a group's published files, usable or not, by ascending index.
+     */
     private List<LogPosition> positions(GroupId group) {
         List<LogPosition> all = new ArrayList<>();
         String prefix = SnapshotName.prefix(group);
@@ -169,7 +182,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
             }
             end.flip();
             if (end.get() != 0 || end.getLong() != size) {
-                throw Refusal.snapshot(disk, name, "it doesn't end as it was written");
+                throw Refusal.snapshot(disk, name, "its trailer is corrupt");
             }
             SnapshotId id = new SnapshotId(position, size, end.getInt());
             known.put(name, id);
@@ -177,7 +190,9 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         }
     }
 
-    /** The group's replica is removed, durably. What can't be deleted now the next open deletes. */
+    /**
+     * Deletes a group's snapshots once its removal is durable. The next open retries failures.
+     */
     void deleteAll(GroupId group) {
         try {
             Fetched part = fetched.remove(group);
@@ -189,14 +204,12 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
                 delete(group, position);
             }
         } catch (IOException e) {
-            LOG.warn("snapshots of group '{}', which was removed, are still there", group, e);
+            LOG.warn("Could not delete the snapshots of removed group '{}'; the next start retries", group, e);
         }
     }
 
     /**
-     * They are of a replica that isn't here any more: none of them is used, and none is erased. Nor
-     * does one that was deleted come back in a power loss, when the group's next replica has
-     * promises of its own, and would take it for one that it took.
+     * Quarantines the snapshots of a group's previous replica. The directory is synced even if there are none: a deleted snapshot must not reappear after a power loss and be taken for the new replica's.
      */
     void setAside(GroupId group) throws IOException {
         for (LogPosition position : positions(group)) {
@@ -222,13 +235,9 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
     }
 
     /**
-     * The newest one whose head and end can be read; null when there is none. What is between them
-     * is read when the state is restored, and not here, where the logs of all groups would wait for
-     * it; so an older one stays until then.
-     *
-     * @param base no snapshot below it is of use
-     * @throws StorageException {@code SNAPSHOT_CORRUPT} when none is left and the log begins behind
-     *     one; another fault when one may only not be readable now, and nothing may be given up
+     * Returns the newest snapshot with a valid header and trailer, or null if there is none. The body is read only when the state is restored, because reading it here would block the log for all groups. Older snapshots are kept until then.
+     * @param base the log's base; earlier snapshots are unusable
+     * @throws StorageException {@code SNAPSHOT_CORRUPT} if the log needs a snapshot and none is left; another fault if one may be intact but cannot be read now
      */
     @Nullable SnapshotMeta recover(GroupId group, LogPosition base) throws IOException {
         List<LogPosition> positions = positions(group);
@@ -241,10 +250,10 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
             } else if (position.index() >= base.index()) {
                 try {
                     found = readMeta(group, position);
-                    damaged.remove(SnapshotName.published(group, position)); // it is read again
+                    damaged.remove(SnapshotName.published(group, position)); // readable again
                 } catch (IOException e) {
                     LOG.error(
-                            "the snapshot of {} of group '{}' can't be used; an older one may do",
+                            "The snapshot at {} of group '{}' is unusable; looking " + "for an older one",
                             position,
                             group,
                             e);
@@ -262,11 +271,11 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         if (damage != null && (base.index() > 0 || !isDamage(damage))) {
             throw damage;
         }
-        if (base.index() > 0) { // else the log has all that is needed
+        if (base.index() > 0) { // otherwise the log is complete
             throw Refusal.snapshot(
                     disk,
-                    "the snapshot of " + base + " of group '" + group + "', or a later one",
-                    "it is missing, and the log begins behind it");
+                    "the snapshot at " + base + " of group '" + group + "', or a later one",
+                    "it is missing, and the log starts after it");
         }
         return null;
     }
@@ -280,17 +289,12 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,
-                        where(name)
-                                + " can't be read: "
-                                + why
-                                + ". It may be whole, and nothing was changed. Mend the disk, then close the"
-                                + " group and open it again."),
+                        where(name) + " cannot be read: " + why + ". It may be intact, and nothing was changed. Repair the " + "disk, then close and reopen the group."),
                 why);
     }
 
     /**
-     * An older one, which can't be listed if it doesn't even end as it should. One that isn't read
-     * now may be the next time, and be what is left when the newest turns out to be damaged.
+     * Deletes an older snapshot with a corrupt trailer. One with a read error is kept: it may be readable later, and needed if the newest turns out to be corrupt.
      */
     private void deleteIfDamaged(GroupId group, LogPosition position) throws IOException {
         String name = SnapshotName.published(group, position);
@@ -302,7 +306,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
                 delete(group, position);
             } else {
                 LOG.warn(
-                        "{} of group '{}' in {} isn't read; it stays, since it may be later",
+                        "{} of group '{}' in {} cannot be read; keeping it in case " + "the error is transient",
                         name,
                         group,
                         disk,
@@ -321,7 +325,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
                 throw Refusal.snapshot(
                         disk,
                         name,
-                        "it is of group '" + reader.group() + "' at " + reader.meta().position());
+                        "it belongs to group '" + reader.group() + "' at " + reader.meta().position());
             }
             return reader.meta();
         }
@@ -350,7 +354,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
                 SnapshotMeta unusedMeta = SnapshotReader.check(in, where(aside), group, id);
             }
             if (!content.isWanted()) {
-                throw new IOException(id + " of group '" + group + "' isn't wanted any more");
+                throw new IOException("the snapshot at " + id.position() + " of group '" + group + "' is no longer needed");
             }
             publish(aside, group, id);
             return id;
@@ -360,7 +364,9 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         }
     }
 
-    /** What is published was read back from the disk, every byte of it. */
+    /**
+     * Gives a temporary file its final name, durably. The caller has verified every byte.
+     */
     private void publish(String aside, GroupId group, SnapshotId id) throws IOException {
         String name = SnapshotName.published(group, id.position());
         checkOpen();
@@ -382,12 +388,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
         Fetched part = offset == 0 ? begin(group, id) : fetched.get(group);
         if (part == null || !part.id.equals(id) || part.bytes != offset) {
             throw new IOException(
-                    "bytes at "
-                            + offset
-                            + " of snapshot "
-                            + id
-                            + " don't follow "
-                            + (part == null ? "nothing" : part.bytes + " bytes of " + part.id));
+                    "unexpected chunk at offset " + offset + " of snapshot " + id + ": received so far " + (part == null ? "nothing" : part.bytes + " bytes of " + part.id));
         }
         try {
             if (offset > 0) {
@@ -405,7 +406,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
     public @Nullable SnapshotMeta prove(GroupId group, SnapshotId id) throws IOException {
         Fetched part = fetched.get(group);
         if (part == null || !part.id.equals(id) || part.bytes < id.bytes()) {
-            throw new IOException("not all of snapshot " + id + " was fetched");
+            throw new IOException("the download of snapshot " + id + " is incomplete");
         }
         try {
             SnapshotReader proof = part.proof;
@@ -418,7 +419,7 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
             SnapshotMeta meta = proof.finishAs(group, id);
             if (meta.byReference()) {
                 throw new IOException(
-                        "snapshot " + id + " holds no state, so nobody but who took it can use it");
+                        "snapshot " + id + " holds no state, so only the replica that took it can use it");
             }
             publish(part.file.name(), group, id);
             fetched.remove(group);
@@ -515,13 +516,13 @@ final class SnapshotFiles implements SnapshotStore, Closeable {
 
     private void checkOpen() throws IOException {
         if (closed) {
-            throw new IOException("the snapshots in " + disk + " were closed");
+            throw new IOException("the snapshot store in " + disk + " is closed");
         }
     }
 
     private void deleteIfThere(String name) throws IOException {
         checkOpen();
-        // Nobody is to find it from now on. What was begun may not even have been made.
+        // Unlist the file first. A temporary file may be listed although its creation failed.
         if (names.remove(name) && (SnapshotName.isPublished(name) || disk.list().contains(name))) {
             try {
                 disk.delete(name);

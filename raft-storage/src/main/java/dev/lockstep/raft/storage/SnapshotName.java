@@ -6,7 +6,9 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** How the files of snapshots are named: by group key, term and index, 16 hex digits each. */
+/**
+ * Builds and parses snapshot file names: group key, term and index, 16 hex digits each.
+ */
 final class SnapshotName {
     private static final Pattern PUBLISHED =
             Pattern.compile("snap-[0-9a-f]{16}-[0-9a-f]{16}-[0-9a-f]{16}\\.dat");
@@ -23,17 +25,23 @@ final class SnapshotName {
                 + String.format(Locale.ROOT, "%016x-%016x.dat", position.term(), position.index());
     }
 
-    /** How the names of all files of a group begin. */
+    /**
+     * Returns the common prefix of a group's files.
+     */
     static String prefix(GroupId group) {
         return String.format(Locale.ROOT, "snap-%016x-", group.key());
     }
 
-    /** Where one is written that is taken here. */
+    /**
+     * Returns the temporary name of a locally taken snapshot.
+     */
     static String taken(GroupId group) {
         return prefix(group) + "taken.tmp";
     }
 
-    /** Where one is written that is fetched from another host. */
+    /**
+     * Returns the temporary name of a downloaded snapshot.
+     */
     static String fetched(GroupId group) {
         return prefix(group) + "fetched.tmp";
     }
@@ -42,7 +50,9 @@ final class SnapshotName {
         return PUBLISHED.matcher(file).matches();
     }
 
-    /** The key of the group whose published snapshot or unfinished one that file is. */
+    /**
+     * Returns the group key in a published or temporary name.
+     */
     static long groupKey(String file) {
         return Long.parseUnsignedLong(file.substring(KEY_AT, KEY_AT + DIGITS), 16);
     }
@@ -51,7 +61,9 @@ final class SnapshotName {
         return ASIDE.matcher(file).matches();
     }
 
-    /** What a file of the group stands for; null when it is none of its published snapshots. */
+    /**
+     * Returns the position in a name, or null if it is not a published snapshot of the group.
+     */
     static @Nullable LogPosition position(GroupId group, String file) {
         if (!PUBLISHED.matcher(file).matches()) {
             return null;

@@ -6,15 +6,14 @@ import java.io.OutputStream;
 import java.util.function.BooleanSupplier;
 
 /**
- * Keeps snapshots that don't fit from taking the room that the log needs next: two segments of it.
- * Without that one would be written until the disk is full, deleted, and tried again, over and
- * over, while the log finds no room either. One that fits may take all there is, since it is what
- * frees some of the log's: else that would grow until there is room for neither.
+ * Stops a snapshot that does not fit from using the space for the log's next two segments. Otherwise it would repeatedly fill the disk, be deleted and be retried, starving the log. A snapshot that fits may use all free space, because it lets the log shrink.
  */
 final class SnapshotRoom {
     private static final int KEPT_SEGMENTS = 2;
 
-    /** So much of a segment is little: no snapshot of that size is what fills a disk. */
+    /**
+     * Free space is checked each time a snapshot grows by one part in this many of a segment.
+     */
     private static final int LITTLE_PART = 16;
 
     private final Disk disk;
@@ -23,7 +22,7 @@ final class SnapshotRoom {
     private final BooleanSupplier logIsFull;
 
     /**
-     * @param logIsFull whether the log is at its bound; asked by any thread
+     * @param logIsFull whether the log is at its limit; called from any thread
      */
     SnapshotRoom(Disk disk, long segmentBytes, BooleanSupplier logIsFull) {
         this.disk = disk;
@@ -33,17 +32,16 @@ final class SnapshotRoom {
     }
 
     /**
-     * @param left how many bytes of it are to be written yet
-     * @throws DiskFullException when there is no room for that
+     * @param left the bytes still to write
+     * @throws DiskFullException if they do not fit
      */
     void checkFor(String snapshot, long left) throws IOException {
         check(snapshot, left, 0);
     }
 
     /**
-     * Looks again where a file has grown to that size, with the next part of it.
-     *
-     * @param left as above
+     * Repeats the check if adding {@code part} to a file of {@code bytes} crosses a check interval.
+     * @param left the bytes still to write
      */
     void checkAgain(String snapshot, long bytes, int part, long left) throws IOException {
         if (bytes / littleBytes != (bytes + part) / littleBytes) {
@@ -52,9 +50,8 @@ final class SnapshotRoom {
     }
 
     /**
-     * For a snapshot whose size isn't known before it is written.
-     *
-     * @param lastBytes of the one before, which it is taken to be like; 0 when there was none
+     * Wraps the output of a snapshot of unknown size with periodic checks.
+     * @param lastBytes the previous snapshot's size, used as an estimate, or 0 if there is none
      */
     OutputStream watch(String snapshot, long lastBytes, OutputStream out) throws IOException {
         boolean fits = lastBytes > 0 && lastBytes <= disk.usableBytes();
@@ -78,7 +75,9 @@ final class SnapshotRoom {
         };
     }
 
-    /** Nothing where it has no room anyhow, or is at its bound. */
+    /**
+     * Reserves nothing if a segment does not fit anyway or the log is at its limit.
+     */
     private long neededByLog() throws IOException {
         boolean needsSome = disk.usableBytes() >= segmentBytes && !logIsFull.getAsBoolean();
         return needsSome ? KEPT_SEGMENTS * segmentBytes : 0;
@@ -88,14 +87,7 @@ final class SnapshotRoom {
         long usable = disk.usableBytes();
         if (usable - kept < left) {
             throw new DiskFullException(
-                    snapshot
-                            + " in "
-                            + disk
-                            + " takes "
-                            + left
-                            + " bytes more, and the disk has "
-                            + usable
-                            + (kept == 0 ? "" : ", of which the log needs " + kept));
+                    snapshot + " in " + disk + " needs " + left + " more bytes, but the disk has " + usable + " free" + (kept == 0 ? "" : ", of which the log needs " + kept));
         }
     }
 }

@@ -9,17 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Files of segments that aren't needed any more, kept to become segments again: to write over them
- * costs less than to fill new ones with zeros. Called by the log's writer.
+ * Keeps the files of freed segments for recycling, which is cheaper than zero-filling new ones. Called by the log writer thread.
  *
- * <p>A segment gives up its name, durably, before anything of the file changes. So a crash leaves
- * either the segment as it was or a spare file, whose content counts for nothing; and what the next
- * segment finds in it is of another generation than its own, which makes it blank.
+ * <p>A segment is renamed durably before its contents change. A crash therefore leaves either the unchanged segment or a spare file, whose contents are ignored. In its next use the old blocks have another generation and read as blank.
  */
 final class Spares {
     private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
 
-    /** More than these are deleted. */
+    /**
+     * Further freed segments are deleted.
+     */
     static final int MOST = 4;
 
     private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.spare");
@@ -29,19 +28,23 @@ final class Spares {
     private final ArrayDeque<String> names = new ArrayDeque<>();
 
     /**
-     * @param blocks the size of an ordinary segment; files of another size are of no use
+     * @param blocks the regular segment size; files of other sizes are not kept
      */
     Spares(Disk disk, int blocks) {
         this.disk = disk;
         this.bytes = (long) blocks * Blocks.BYTES;
     }
 
-    /** Named by the segment that it was last, so that no two are called the same. */
+    /**
+     * Returns a unique name, from the segment that the file last held.
+     */
     static String name(long sequence) {
         return String.format(Locale.ROOT, "wal-%016x.spare", sequence);
     }
 
-    /** Takes over what an earlier life left behind, but for what can't be opened now. */
+    /**
+     * Adopts the spare files of an earlier process, skipping any that cannot be opened.
+     */
     void recover() throws IOException {
         for (String name : disk.list()) {
             if (NAME.matcher(name).matches()) {
@@ -49,7 +52,7 @@ final class Spares {
                 try {
                     keep = names.size() < MOST && size(name) == bytes;
                 } catch (IOException e) {
-                    LOG.warn("{} in {} can't be opened; nothing is needed of it", name, disk, e);
+                    LOG.warn("Ignoring spare file {} in {}, which cannot be opened and holds " + "no needed data", name, disk, e);
                     continue;
                 }
                 if (keep) {
@@ -65,7 +68,9 @@ final class Spares {
         return names.size();
     }
 
-    /** Returns once the segment's name is gone, durably; the file may be kept. */
+    /**
+     * Renames the segment to a spare file or deletes it, durably.
+     */
     void free(Segment segment, boolean mayKeep) throws IOException {
         String spare = name(segment.sequence());
         boolean keep = mayKeep && names.size() < MOST && segment.fileBytes() == bytes;
@@ -80,12 +85,16 @@ final class Spares {
         }
     }
 
-    /** One that is nobody else's from now on; null when there is none. */
+    /**
+     * Removes and returns a spare file's name, or null if there is none.
+     */
     @Nullable String take() {
         return names.poll();
     }
 
-    /** One that was taken and not used after all. */
+    /**
+     * Puts back a file that was taken but not used.
+     */
     void giveBack(String name) {
         names.addFirst(name);
     }

@@ -16,79 +16,81 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the tools of operators need of a directory beside what a host does with it. But for {@link
- * #allowFounding}, nothing here changes a directory in which something is; nor does it take the
- * directory's lock by itself, which is up to the caller.
+ * Gives offline tools access to a data directory.
+ *
+ * <p>Methods that take a {@link Disk} only read, and the caller is responsible for holding the directory's {@link #lock}. Methods that take a {@link FileStorage} open it as a host does, which locks it and writes to it.
  */
 public final class StorageInspection {
     private StorageInspection() {}
 
     /**
-     * Keeps hosts out of a directory until closed. Whoever takes the lock takes it here: a file of
-     * a directory's lock that is opened and closed otherwise would end the hold of a host in the
-     * same process.
-     *
-     * @param shared for reading, which several processes may do at once; makes no file
-     * @return null when a host or another tool is in it
-     * @throws java.nio.file.NoSuchFileException for a shared one, when no host was ever in it
+     * Keeps hosts out of a directory until the result is closed. Always lock through this method: opening and closing the lock file directly would release the lock of a host in the same process.
+     * @param directory the data directory
+     * @param shared true for a read lock, which several processes may hold and which creates no file
+     * @return the lock, or null if a host or another tool is using the directory
+     * @throws java.nio.file.NoSuchFileException if {@code shared} is true and no host has ever used the directory
      */
     public static @Nullable Closeable lock(Path directory, boolean shared) throws IOException {
         return shared ? DirectoryLock.shared(directory) : DirectoryLock.exclusive(directory);
     }
 
-    /** Whether a file is that of its directory's lock, which must not be opened. */
+    /**
+     * Returns whether the path names a lock file, which must not be opened.
+     */
     public static boolean isLock(Path file) {
         return file.endsWith(DirectoryLock.FILE);
     }
 
     /**
-     * Who the host of a directory is.
-     *
-     * @return null when the directory has no identity
-     * @throws dev.lockstep.raft.model.StorageException when it is damaged or of another version
+     * Reads the identity of the directory's host.
+     * @return the identity, or null if the directory has none
+     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has another format version
      */
     public static @Nullable HostIdentity identity(Disk disk) throws IOException {
         return IdentityFile.read(disk);
     }
 
     /**
-     * The latest start of each peer's directory that the host of a directory has seen.
-     *
-     * @param cluster that of the host
-     * @throws dev.lockstep.raft.model.StorageException when the file is damaged or of another
-     *     version
+     * Reads the latest boot that the host has seen of each peer directory.
+     * @param cluster the host's cluster
+     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has another format version
      */
     public static List<HostIdentity> peers(Disk disk, ClusterId cluster) throws IOException {
         return PeersFile.read(disk, cluster).boots();
     }
 
     /**
-     * Reads every block of every segment, and goes on behind what is damaged.
-     *
+     * Reads every block of every segment, continuing after corruption.
      * @param host the incarnation of the directory's host
+     * @param visitor receives the findings in log order
      */
     public static void walk(Disk disk, UUID host, LogVisitor visitor) throws IOException {
         new LogWalk(disk, host, visitor).run();
     }
 
-    /** The files that hold the log, in its order. */
+    /**
+     * Returns the names of the segment files in log order.
+     */
     public static List<String> segments(Disk disk) throws IOException {
         return disk.list().stream().filter(Segment::isName).toList();
     }
 
-    /** The files that hold published snapshots, of whichever groups. */
+    /**
+     * Returns the names of the published snapshot files of all groups.
+     */
     public static List<String> snapshots(Disk disk) throws IOException {
         return disk.list().stream().filter(SnapshotName::isPublished).toList();
     }
 
-    /** How the file of a published snapshot is called. */
+    /**
+     * Returns the file name of a published snapshot.
+     */
     public static String snapshotName(GroupId group, LogPosition position) {
         return SnapshotName.published(group, position);
     }
 
     /**
-     * Opens a log of which only the beginning is shown. A host would take the same for one that has
-     * lost its newest segments, and no replica's promises for known.
+     * Opens a log whose end was hidden on purpose. A regular open would conclude that the newest segments are lost and reset every replica.
      */
     public static LogStore openBeginning(FileStorage place, ClusterId cluster, NodeId node)
             throws IOException {
@@ -96,19 +98,15 @@ public final class StorageInspection {
     }
 
     /**
-     * Whether a host founds no group in this directory, since an earlier damage left nobody who
-     * knows which groups lived in it.
-     *
-     * @param store an open one of a {@link FileStorage}
+     * Returns whether a host refuses to bootstrap groups in this directory, because earlier corruption left it unknown which groups it held.
+     * @param store a store opened by {@link FileStorage}
      */
     public static boolean mayLackGroups(LogStore store) {
         return ((SharedLog) store).mayLackGroups();
     }
 
     /**
-     * Says that no group lived in the directory before that damage but those that are known: others
-     * are new when they are opened, and so are those that have heard of no other member since.
-     * Takes the directory's lock. Durable when it returns.
+     * Declares that earlier corruption lost no groups other than the known ones. Any other group then counts as new, including one opened since that has not heard from another member. Takes the directory's lock. The change is durable on return.
      */
     public static void allowFounding(FileStorage place, ClusterId cluster, NodeId node)
             throws IOException {
@@ -118,25 +116,19 @@ public final class StorageInspection {
     }
 
     /**
-     * The groups, by key, that lived in a directory before whoever lives in it now, if anybody
-     * does: no host founds one of them there. 0 is among them when there may be others that nobody
-     * knows of.
-     *
-     * @param store an open one of a {@link FileStorage}
+     * Returns the keys of groups that had an earlier replica in the directory, and so cannot be bootstrapped there. The set contains 0 if there may be unknown others.
+     * @param store a store opened by {@link FileStorage}
      */
     public static SortedSet<Long> formerGroups(LogStore store) {
         return ((SharedLog) store).formerGroups();
     }
 
     /**
-     * Makes a directory, with an incarnation of its own, in which replicas live on as who they were
-     * in another one. They are empty at first. The other directory must never be opened by a host
-     * again.
-     *
-     * @param incarnations those of the replicas that live on
-     * @param former the {@link #formerGroups} of the other directory; none where the cluster is a
-     *     new one, in which every group is
-     * @throws IllegalArgumentException when a host was in the directory before
+     * Initializes a directory with a new host incarnation and empty replicas that keep their incarnations from another directory. No host may ever open the other directory again.
+     * @param incarnations the incarnation of each replica to keep
+     * @param former the other directory's {@link #formerGroups}, or an empty set for a new cluster
+     * @return the open store, which the caller must close
+     * @throws IllegalArgumentException if a host has used the directory before
      */
     public static LogStore moveInto(
             FileStorage place,

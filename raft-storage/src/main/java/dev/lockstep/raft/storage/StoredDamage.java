@@ -4,16 +4,14 @@ import dev.lockstep.raft.model.Fault;
 import java.util.List;
 
 /**
- * One damaged place of a log.
- *
- * @param code {@code LOG_CORRUPT}, {@code LOG_GAP} or {@code INCOMPATIBLE_VERSION}
- * @param file the file's name
- * @param offset where in it
- * @param from the beginning of the batch that is damaged; all before it in the log is whole, or
- *     told of by an earlier damage
- * @param what what was found there
- * @param lost the records that can't be read, as far as a second place tells of them
- * @param allNamed whether those are all that were lost here
+ * Describes one corrupt or missing part of a log. Immutable.
+ * @param code {@code LOG_CORRUPT}, {@code LOG_GAP}, {@code INCOMPATIBLE_VERSION}, or {@code STORAGE_FAILED} for an unreadable segment header
+ * @param file the file name
+ * @param offset the file offset of the problem
+ * @param from the file offset of the affected batch; the log before it is intact or was already reported
+ * @param what a description of the problem
+ * @param lost the unreadable records that a batch directory identifies
+ * @param allNamed whether {@code lost} is complete
  */
 public record StoredDamage(
         Fault.Code code,
@@ -27,16 +25,19 @@ public record StoredDamage(
         lost = List.copyOf(lost);
     }
 
-    /** Whether records are lost here, or may be. */
+    /**
+     * Returns whether records are or may be lost.
+     */
     public boolean isLoss() {
         return !allNamed || !lost.isEmpty();
     }
 
     /**
-     * What is still known of a record that can't be read.
-     *
-     * @param kind its kind, such as {@code ENTRY}
-     * @param group the group's key
+     * Identifies an unreadable record.
+     * @param kind the record type, such as {@code ENTRY}
+     * @param group the group key
+     * @param term see {@link StoredRecord#term}
+     * @param index see {@link StoredRecord#index}
      */
     public record LostRecord(String kind, long group, long term, long index) {}
 }

@@ -9,18 +9,17 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One record of a log, whole.
- *
- * @param file the file that holds it
- * @param offset where in the file it begins
+ * Describes one intact log record. Immutable.
+ * @param file the name of the segment file
+ * @param offset the file offset at which the record starts
  * @param batch the number of its batch
- * @param kind its kind, such as {@code ENTRY}
- * @param group the group's key; 0 where no group is meant
- * @param term as {@code docs/disk-format.md} says for its kind
- * @param index as {@code docs/disk-format.md} says for its kind
- * @param bytes of the whole record
- * @param checksum CRC-32C of the record
- * @param body what follows its head
+ * @param kind the record type, such as {@code ENTRY}
+ * @param group the group key, or 0 for none
+ * @param term the term field, defined for each kind in {@code docs/internals/disk-format.md}
+ * @param index the index field, defined likewise
+ * @param bytes the size of the whole record
+ * @param checksum the CRC-32C of the record
+ * @param body the bytes after the record header
  */
 public record StoredRecord(
         String file,
@@ -35,7 +34,9 @@ public record StoredRecord(
         Payload body) {
     private static final int ENTRY_HEAD_BYTES = 1 + Long.BYTES;
 
-    /** The name of its group, which only a record of kind REPLICA tells; null for others. */
+    /**
+     * Returns the group named in a REPLICA record, or null for other or malformed records.
+     */
     public @Nullable GroupId named() {
         if (!kind.equals(RecordKind.REPLICA.name())) {
             return null;
@@ -49,26 +50,32 @@ public record StoredRecord(
         }
     }
 
-    /** Whether nothing counts any more that was said of its group before. */
+    /**
+     * Returns whether this record removes a replica, invalidating its earlier records.
+     */
     public boolean isRemoval() {
         return kind.equals(RecordKind.LOST.name()) && term == RecordDraft.REMOVED;
     }
 
-    /** The payload of an entry; none for other records. */
+    /**
+     * Returns an entry's payload, or an empty payload for other records.
+     */
     public Payload payload() {
         return kind.equals(RecordKind.ENTRY.name()) && body.size() >= ENTRY_HEAD_BYTES
                 ? body.from(ENTRY_HEAD_BYTES)
                 : Payload.EMPTY;
     }
 
-    /** What its body says, in words. */
+    /**
+     * Returns a human-readable description of the body.
+     */
     public String says() {
         try {
             ByteBuffer bytes = body.asByteBuffer();
             return switch (RecordKind.valueOf(kind)) {
                 case REPLICA -> {
                     String incarnation = "incarnation " + Bodies.uuid(bytes);
-                    yield incarnation + ", log behind " + Bodies.position(bytes);
+                    yield incarnation + ", log starts after " + Bodies.position(bytes);
                 }
                 case FOUNDING -> Bodies.founding(bytes).toString();
                 case HARD_STATE ->
@@ -78,11 +85,11 @@ public record StoredRecord(
                                 + bytes.getLong()
                                 + " ns";
                 case ENTRY -> entry(bytes);
-                case LOST -> isRemoval() ? "removed from this host" : "nothing else is left of it";
+                case LOST -> isRemoval() ? "removed from this host" : "lost except for its key";
                 default -> "";
             };
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            return "its body makes no sense (" + e + ")";
+            return "its body is malformed (" + e + ")";
         }
     }
 

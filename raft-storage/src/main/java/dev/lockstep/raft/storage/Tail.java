@@ -3,35 +3,36 @@ package dev.lockstep.raft.storage;
 import java.io.IOException;
 
 /**
- * What follows the last batch of a segment, up to the segment's end.
- *
- * @param verdict what it is
- * @param from the first block behind the last batch
- * @param until the block behind the last one that isn't blank; {@code from} when all are
- * @param bad the block that shows the rot; meaningful when {@code verdict} says so
+ * The part of a segment after its last intact batch.
+ * @param verdict its classification
+ * @param from the first block after that batch
+ * @param until the block after the last non-blank one, or {@code from} if all are blank
+ * @param bad the first bad block; meaningful only for a corrupt tail
  */
 record Tail(Verdict verdict, int from, int until, int bad) {
     enum Verdict {
-        /** Nothing was written there. */
+        /**
+         * Nothing was written.
+         */
         CLEAN,
-        /** Nothing is there any more, though the wiping of a torn batch may not be done. */
+        /**
+         * Only a marker remains, so the erasure of a torn batch may be incomplete.
+         */
         WIPED,
-        /** A batch of which some block was never written: its sync can't have returned. */
+        /**
+         * A batch with an unwritten block, whose sync therefore never returned.
+         */
         TORN,
-        /** Bytes that may have been synced and are not what they were. */
+        /**
+         * Data that may have been synced and has changed since.
+         */
         ROTTEN
     }
 
     /**
-     * Judges the blocks from {@code from} on, where no intact batch is and behind which none
-     * begins.
+     * Classifies the blocks from {@code from} on. No intact batch starts there, and no batch starts later.
      *
-     * <p>Only one batch is in flight at a time, so all that a crash can leave here are blocks of
-     * one batch that begins at {@code from}. That block must say so itself: it is blank, or it is
-     * intact, and another block of the batch that it begins is blank. Where it is rotten, it may
-     * have been a batch of its own, synced before what follows was begun. Where the segment's
-     * header is damaged nothing is known to be intact, so nothing shows that no batch was ever
-     * whole.
+     * <p>Only one batch is written at a time, so a crash can leave only blocks of a batch that starts at {@code from}. It is torn if that block is blank, or is intact and another block of its batch is blank. If that block is corrupt, it may have been a complete, synced batch. Without a usable segment header no block can be validated, so nothing proves that the batch was torn.
      */
     static Tail judge(SegmentReader reader, int from) throws IOException {
         int until = from;
@@ -58,12 +59,16 @@ record Tail(Verdict verdict, int from, int until, int bad) {
         return new Tail(torn ? Verdict.TORN : Verdict.ROTTEN, from, until, bad);
     }
 
-    /** Whether the last batch ends what counts of the segment. */
+    /**
+     * Returns whether the segment's data ends with its last intact batch.
+     */
     boolean holdsNothing() {
         return verdict == Verdict.CLEAN || verdict == Verdict.WIPED;
     }
 
-    /** The end of the batch that provably begins at {@code from}; {@code from} when none does. */
+    /**
+     * Returns the end of the batch that provably starts at {@code from}, or else {@code from}.
+     */
     private static int batchUntil(SegmentReader reader, int from) throws IOException {
         return switch (reader.state(from)) {
             case BLANK, MARKED -> from + 1;

@@ -9,8 +9,7 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that is read from its disk ({@code O_DIRECT}): what was written and synced a moment ago is
- * still in the page cache, which would show it whole whatever the disk made of it. For one thread.
+ * Reads a file with {@code O_DIRECT}, for verification. The page cache would return recently written data intact whatever the disk stored. Not thread-safe.
  */
 final class UncachedFile implements Disk.File {
     private static final int MOST_BYTES = 256 << 10;
@@ -19,7 +18,9 @@ final class UncachedFile implements Disk.File {
     private final FileChannel channel;
     private final int unit;
 
-    /** What was read last, of the file from {@link #from} on, up to its limit. */
+    /**
+     * The last chunk read, which starts at file offset {@link #from}.
+     */
     private final ByteBuffer chunk;
 
     private long from;
@@ -34,10 +35,8 @@ final class UncachedFile implements Disk.File {
     }
 
     /**
-     * Null where the file system, the device or the platform doesn't do it.
-     *
-     * @param known whether they do it; what fails then is the disk, which a read from memory would
-     *     hide
+     * Returns null if the file system, device or platform does not support direct I/O.
+     * @param known whether support is established; an error is then thrown as a disk failure, which a cached read would hide
      */
     static @Nullable UncachedFile open(Path path, boolean known) throws IOException {
         FileChannel channel;
@@ -60,7 +59,9 @@ final class UncachedFile implements Disk.File {
         return of(path, channel, unit, known);
     }
 
-    /** As {@link #open}, of a channel that is open, and is closed when its first read fails. */
+    /**
+     * Like {@link #open}, for an open channel. Closes the channel if the first read fails.
+     */
     static @Nullable UncachedFile of(Path path, FileChannel channel, int unit, boolean known)
             throws IOException {
         try {
@@ -115,12 +116,12 @@ final class UncachedFile implements Disk.File {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-        throw new IOException(path + " is open to be read");
+        throw new IOException(path + " is open for reading only");
     }
 
     @Override
     public void sync() {
-        // nothing was written through this
+        // Read-only, so there is nothing to sync.
     }
 
     @Override

@@ -5,8 +5,7 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * Random UUIDs (version 4, and for incarnations of witnesses version 8) from a given source of
- * randomness, so that a simulation draws the same again.
+ * Generates UUIDs from a given random source, so that simulations are repeatable. They have version 4, or version 8 for witness incarnations.
  */
 final class Uuids {
     private static final int RANDOM = 4;

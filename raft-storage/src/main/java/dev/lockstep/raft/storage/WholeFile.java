@@ -8,8 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A small file that is always replaced as a whole, behind an envelope; by another one with its
- * name, or, where there is no room for that, in its place.
+ * A small checksummed file that is replaced atomically: by a rename or, on a full disk, by overwriting a single sector. It starts with an envelope:
  *
  * <pre>
  *   0  8 bytes  which kind of file
@@ -19,11 +18,10 @@ import java.util.zip.CRC32C;
  *  20           its content
  * </pre>
  *
- * The envelope stays as it is in every later version.
- *
- * @param name of the file; its next content is written to that name with {@link #ASIDE} behind it
- * @param content what messages call it
- * @param whatNow what its damage means, and what to do
+ *  The envelope is the same in every format version.
+ * @param name the file name; the temporary file adds {@link #ASIDE}
+ * @param content the file's description in messages
+ * @param whatNow the consequence and remedy to report if it is corrupt
  */
 record WholeFile(
         String name, long magic, int version, int mostBytes, String content, String whatNow) {
@@ -37,17 +35,17 @@ record WholeFile(
         return disk.list().contains(name);
     }
 
-    /** Room for a new content, to be put behind the envelope. */
+    /**
+     * Returns a buffer for new contents, positioned after the envelope.
+     */
     ByteBuffer begin() {
         ByteBuffer bytes = ByteBuffer.allocate(mostBytes);
         return bytes.putLong(magic).putInt(version).putInt(0).putInt(0);
     }
 
     /**
-     * Makes it durable, in place of the one before.
-     *
-     * @throws DiskFullException when there is no room for it. What is read from now on is what was
-     *     there before, or this
+     * Replaces the file durably.
+     * @throws DiskFullException if there is no space; the file then has its old or its new contents
      */
     void replace(Disk disk, ByteBuffer begun) throws IOException {
         ByteBuffer bytes = begun.flip();
@@ -72,18 +70,19 @@ record WholeFile(
         }
     }
 
-    /** What was made takes room that others may need. */
+    /**
+     * Deletes the temporary file to release its space.
+     */
     private void giveUpAside(Disk disk, DiskFullException why) {
         try {
             removeAside(disk);
         } catch (IOException e) {
-            why.addSuppressed(e); // the next one to be written removes it
+            why.addSuppressed(e); // the next replacement deletes it
         }
     }
 
     /**
-     * On a full disk there is still the room that the file has. It is taken only where the disk
-     * writes all of it or nothing, as it does with one sector.
+     * Overwrites the file in place, which needs no free space. This is atomic only if the size is unchanged and within one sector.
      */
     private void writeOver(Disk disk, ByteBuffer bytes, DiskFullException why) throws IOException {
         if (bytes.limit() > Blocks.BYTES || !isIn(disk)) {
@@ -98,7 +97,9 @@ record WholeFile(
         }
     }
 
-    /** What a crash left. */
+    /**
+     * Deletes a leftover temporary file.
+     */
     void removeAside(Disk disk) throws IOException {
         if (disk.list().contains(name + ASIDE)) {
             disk.delete(name + ASIDE);
@@ -106,10 +107,9 @@ record WholeFile(
     }
 
     /**
-     * Reads it and checks the envelope.
-     *
-     * @return the content remains to be read
-     * @throws StorageException when it is damaged or of another version, or isn't read
+     * Reads the file and verifies the envelope.
+     * @return a buffer positioned at the contents
+     * @throws StorageException if the file is corrupt, unreadable or has another format version
      */
     ByteBuffer read(Disk disk) throws IOException {
         ByteBuffer bytes;
@@ -117,7 +117,7 @@ record WholeFile(
             bytes = readAll(file, disk);
         }
         if (bytes.limit() < ENVELOPE_BYTES || bytes.getLong() != magic) {
-            throw corrupt(disk, 0, "this is no " + content);
+            throw corrupt(disk, 0, "this is not a " + content);
         }
         int found = bytes.getInt();
         int length = bytes.getInt();
@@ -130,14 +130,7 @@ record WholeFile(
             throw new StorageException(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            name
-                                    + " in "
-                                    + disk
-                                    + " is of format version "
-                                    + found
-                                    + "; this version of Lockstep reads "
-                                    + version
-                                    + ". Nothing was changed. Open it with the version that wrote it."));
+                            name + " in " + disk + " has format version " + found + "; this version of Lockstep reads " + version + ". Nothing was changed. Open it with the version that wrote it."));
         }
         return bytes;
     }
@@ -147,17 +140,11 @@ record WholeFile(
             ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), mostBytes + 1));
             return bytes.limit(file.read(bytes, 0)).position(0);
         } catch (IOException e) {
-            // The file may be whole, and read the next time.
+            // The file may be intact and readable next time.
             throw new StorageException(
                     new Fault(
                             Fault.Code.STORAGE_FAILED,
-                            name
-                                    + " in "
-                                    + disk
-                                    + ": the disk doesn't read it ("
-                                    + e.getMessage()
-                                    + "). Mend the disk and start again. If it never reads that again:"
-                                    + whatNow),
+                            name + " in " + disk + ": the file cannot be read (" + e.getMessage() + "). Repair the disk and restart. If the read error persists:" + whatNow),
                     e);
         }
     }

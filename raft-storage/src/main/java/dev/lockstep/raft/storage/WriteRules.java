@@ -6,11 +6,12 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import org.jspecify.annotations.Nullable;
 
-/** Refuses, before any of it is taken, a write that recovery would have to take for damage. */
+/**
+ * Rejects a write that recovery would treat as corrupt, before any part of it is applied.
+ */
 final class WriteRules {
     /**
-     * The largest payload; 64 MiB, as in the options of a group, with room for what wraps a
-     * command.
+     * The 64 MiB maximum of the group options, plus space for a command's envelope.
      */
     private static final int MOST_PAYLOAD_BYTES = 65 << 20;
 
@@ -40,7 +41,7 @@ final class WriteRules {
                     replica,
                     isKept
                             ? replica.refusalOfCopy(copy.position())
-                            : "a copy of " + copy.position() + " in a log that drops it");
+                            : "a copy of " + copy.position() + " is outside the log that this write leaves");
         }
         for (Entry entry : write.entries()) {
             demand(replica, ReplicaLog.refusal(last, hardState, entry));
