@@ -57,7 +57,7 @@
 
     <profiles>
         <profile>
-            <!-- Changes the bytecode in thousands of small ways and demands that tests notice; see docs/testing.md. -->
+            <!-- Changes the bytecode in thousands of small ways and demands that tests notice; see docs/internals/testing.md. -->
             <id>pit</id>
             <build>
                 <plugins>
@@ -83,7 +83,7 @@
                             <excludedTestClasses>
                                 <param>dev.lockstep.raft.storage.CrashPointTest</param>
                                 <param>dev.lockstep.raft.storage.SnapshotCrashTest</param>
-                                <param>dev.lockstep.raft.storage.SegmentMadeMeanwhileTest</param>
+                                <param>dev.lockstep.raft.storage.PreallocationCrashTest</param>
                             </excludedTestClasses>
                             <excludedGroups>
                                 <param>slow</param>

@@ -1,7 +1,7 @@
 /** The write-ahead log that all groups of a host share. */
 module dev.lockstep.raft.storage {
     requires transitive dev.lockstep.raft.core;
-    requires static jdk.unsupported; // DirectOption, where it is there
+    requires static jdk.unsupported; // optional: direct I/O
     requires org.slf4j;
     requires static org.jspecify;
 

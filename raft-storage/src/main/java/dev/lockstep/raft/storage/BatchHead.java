@@ -159,4 +159,7 @@ record BatchHead(
         crc.update(bytes.duplicate().limit(until).position(from));
         return (int) crc.getValue();
     }
+
+@Override
+public String toString() { return "batch " + number + " (" + blocks + " blocks in segment " + segment + ", after " + previous + ")"; }
 }

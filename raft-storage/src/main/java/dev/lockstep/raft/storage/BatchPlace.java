@@ -10,6 +10,6 @@ record BatchPlace(long segment, int block) {
 
     @Override
     public String toString() {
-        return segment == 0 ? "the start of the log" : Segment.name(segment) + " block " + block;
+        return segment == 0 ? "the start of the log" : FileNames.segment(segment) + " block " + block;
     }
 }

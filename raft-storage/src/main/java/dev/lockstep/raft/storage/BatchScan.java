@@ -86,11 +86,11 @@ final class BatchScan {
 
     /**
      * Resolves the remaining corrupt ranges at the end of the log.
-     * @param isRotOnly whether the last range is corruption in blocks that never held a batch
+     * @param isInUnusedSpace whether the last range is corruption in blocks that never held a batch
      * @return whether every record in those ranges was recovered or at least identified
      */
-    boolean end(boolean isRotOnly) throws IOException {
-        if (isRotOnly && lost.count() == 1) {
+    boolean end(boolean isInUnusedSpace) throws IOException {
+        if (isInUnusedSpace && lost.count() == 1) {
             lost.forget();
         }
         if (lost.isEmpty()) {

@@ -179,9 +179,9 @@ final class Blocks {
      * @param number its number in the file
      */
     State state(int at, long generation, int number) {
-        boolean isJudged =
+        boolean isCached =
                 at < judgedCount && generation == judgedGeneration && number == judgedFrom + at;
-        return isJudged ? judged[at] : find(at, generation, number);
+        return isCached ? judged[at] : find(at, generation, number);
     }
 
     private State find(int at, long generation, int number) {
@@ -235,9 +235,9 @@ final class Blocks {
      * Appends one block's data to the target.
      */
     void dataTo(int at, ByteBuffer target) {
-        int behind = target.position();
-        target.put(behind, bytes, at * BYTES + HEAD_BYTES, DATA_BYTES);
-        target.position(behind + DATA_BYTES);
+        int end = target.position();
+        target.put(end, bytes, at * BYTES + HEAD_BYTES, DATA_BYTES);
+        target.position(end + DATA_BYTES);
     }
 
     private static int bufferOffset(int dataAt) {

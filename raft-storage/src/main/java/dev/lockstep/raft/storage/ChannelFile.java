@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChannelFile implements Disk.File {
     private final Path path;
-    private final LargeWrites largeWrites;
+    private final LargeWrites writePolicy;
     private final FileChannel writes;
     private volatile FileChannel reads;
     private volatile boolean closed;
@@ -34,21 +34,21 @@ final class ChannelFile implements Disk.File {
     private long writtenFromNanos;
     private int unsyncedWrites;
 
-    private ChannelFile(Path path, LargeWrites largeWrites, FileChannel writes, FileChannel reads) {
+    private ChannelFile(Path path, LargeWrites writePolicy, FileChannel writes, FileChannel reads) {
         this.path = path;
-        this.largeWrites = largeWrites;
+        this.writePolicy = writePolicy;
         this.writes = writes;
         this.reads = reads;
     }
 
-    static ChannelFile open(Path path, LargeWrites largeWrites, OpenOption... more)
+    static ChannelFile open(Path path, LargeWrites writePolicy, OpenOption... more)
             throws IOException {
         Set<OpenOption> options = new HashSet<>(Set.of(more));
         options.add(StandardOpenOption.WRITE);
         FileChannel writes = FileChannel.open(path, options);
         try {
             return new ChannelFile(
-                    path, largeWrites, writes, FileChannel.open(path, StandardOpenOption.READ));
+                    path, writePolicy, writes, FileChannel.open(path, StandardOpenOption.READ));
         } catch (IOException e) {
             writes.close();
             throw e;
@@ -123,7 +123,7 @@ final class ChannelFile implements Disk.File {
     }
 
     private void beginMeasuring(int bytes) {
-        pastCache = bytes > 0 && largeWrites.goPastCache();
+        pastCache = bytes > 0 && writePolicy.goPastCache();
         largeBytes = unsyncedWrites == 0 ? bytes : 0;
         unsyncedWrites++;
         writtenFromNanos = bytes > 0 ? System.nanoTime() : 0;
@@ -174,7 +174,7 @@ final class ChannelFile implements Disk.File {
         // a growing file fdatasync writes the metadata needed to read the data back.
         writes.force(false);
         if (largeBytes > 0) {
-            largeWrites.took(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);
+            writePolicy.took(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);
         }
         largeBytes = 0;
         unsyncedWrites = 0;

@@ -54,7 +54,7 @@ final class Cleaner {
     private final EntryReader reader;
     private final LogBound bound;
     private final DamagedSegments damaged;
-    private final RecordDraft draft = new RecordDraft();
+    private final RecordDraft encoder = new RecordDraft();
 
     /**
      * The bytes that a full log copies per sync, which delays the acknowledgements of all groups. Also the live bytes per stage, unless one segment holds more. Stages keep the log from growing much before it shrinks, and avoid an index scan for every nearly empty segment.
@@ -204,12 +204,12 @@ final class Cleaner {
             for (Entry entry : read) {
                 long place;
                 try {
-                    place = writer.writeEntry(draft.entry(replica.key(), entry));
+                    place = writer.writeEntry(encoder.entry(replica.key(), entry));
                 } catch (DiskFullException e) {
                     return; // retried when space is available
                 }
-                copies.add(new Copy(replica.index(), entry.position(), place, draft.length()));
-                bytes -= draft.length();
+                copies.add(new Copy(replica.index(), entry.position(), place, encoder.length()));
+                bytes -= encoder.length();
                 entries--;
             }
             next = oldest.index(read.size());
@@ -308,9 +308,9 @@ final class Cleaner {
             List<Entry> entries = reader.read(replica.key(), oldest);
             return Objects.requireNonNull(entries, "only this thread frees segments");
         } catch (IOException e) {
-            if (damaged.areLetGo() && e instanceof StorageException rotten) {
+            if (damaged.areLetGo() && e instanceof StorageException corrupt) {
                 damaged.add(oldest.segment(0));
-                Fault why = rotten.fault();
+                Fault why = corrupt.fault();
                 givenUp.put(replica, oldest.index(0));
                 replica.lose(oldest.index(0), new Loss(why.code(), why.message(), false));
                 LOG.warn(

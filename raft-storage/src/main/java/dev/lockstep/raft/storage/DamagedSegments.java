@@ -15,7 +15,7 @@ final class DamagedSegments {
      */
     private final TreeSet<Long> found = new TreeSet<>();
 
-    private boolean letGo;
+    private boolean released;
 
     DamagedSegments(LiveBytes live) {
         this.live = live;
@@ -40,18 +40,18 @@ final class DamagedSegments {
      * Stops retaining segments for their lost entries.
      */
     void letGo() {
-        letGo = true;
+        released = true;
     }
 
     boolean areLetGo() {
-        return letGo;
+        return released;
     }
 
     /**
      * Returns the first retained segment, or {@link Long#MAX_VALUE} for none.
      */
     long firstKept() {
-        return letGo || sequences.isEmpty() || !live.anyIsLost()
+        return released || sequences.isEmpty() || !live.anyIsLost()
                 ? Long.MAX_VALUE
                 : sequences.first();
     }

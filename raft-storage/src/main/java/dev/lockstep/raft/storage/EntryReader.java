@@ -45,7 +45,7 @@ final class EntryReader {
             // The segment was freed after the selection. The index is updated before a segment is
             // freed, so a retry finds the entries moved or dropped.
             if (selection.segment(0) == freed) {
-                throw new IllegalStateException(Segment.name(freed) + " is not open");
+                throw new IllegalStateException(FileNames.segment(freed) + " is not open");
             }
             freed = selection.segment(0);
         }

@@ -26,7 +26,7 @@ public final class FileStorage implements Storage {
 
     private final DiskOpener opener;
     private final RandomGenerator random;
-    private final Helpers helpers;
+    private final Helpers executors;
     private final int segmentBytes;
     private final long logBytes;
     private final long snapshotBytesPerSecond;
@@ -38,13 +38,13 @@ public final class FileStorage implements Storage {
     private FileStorage(
             DiskOpener opener,
             RandomGenerator random,
-            Helpers helpers,
+            Helpers executors,
             int segmentBytes,
             long logBytes,
             long snapshotBytesPerSecond) {
         this.opener = opener;
         this.random = random;
-        this.helpers = helpers;
+        this.executors = executors;
         this.segmentBytes = segmentBytes;
         this.logBytes = logBytes;
         this.snapshotBytesPerSecond = snapshotBytesPerSecond;
@@ -98,7 +98,7 @@ public final class FileStorage implements Storage {
             throw new IllegalArgumentException(
                     "the segment size must be a multiple of " + SEGMENT_BYTES_STEP + " bytes, from " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES + ": " + bytes);
         }
-        return new FileStorage(opener, random, helpers, bytes, logBytes, snapshotBytesPerSecond);
+        return new FileStorage(opener, random, executors, bytes, logBytes, snapshotBytesPerSecond);
     }
 
     /**
@@ -109,7 +109,7 @@ public final class FileStorage implements Storage {
      */
     public FileStorage withLogBytes(long bytes) {
         return new FileStorage(
-                opener, random, helpers, segmentBytes, bytes, snapshotBytesPerSecond);
+                opener, random, executors, segmentBytes, bytes, snapshotBytesPerSecond);
     }
 
     /**
@@ -122,7 +122,7 @@ public final class FileStorage implements Storage {
             throw new IllegalArgumentException(
                     "snapshot bytes per second must be positive, or 0 for no limit: " + bytes);
         }
-        return new FileStorage(opener, random, helpers, segmentBytes, logBytes, bytes);
+        return new FileStorage(opener, random, executors, segmentBytes, logBytes, bytes);
     }
 
     /**
@@ -142,7 +142,7 @@ public final class FileStorage implements Storage {
      * @param cut whether the end of the log was removed on purpose, so that a missing last segment is not data loss
      */
     LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
-        if (!helpers.equals(Helpers.THREADS)) {
+        if (!executors.equals(Helpers.THREADS)) {
             return openInThisThread(cluster, node, cut);
         }
         try {
@@ -156,12 +156,12 @@ public final class FileStorage implements Storage {
             throws IOException {
         LogBound bound = new LogBound(logBytes, segmentBytes);
         Disk disk = opener.open();
-        Disk paced =
+        Disk limited =
                 snapshotBytesPerSecond == 0
                         ? disk
                         : new PacedDisk(disk, Pace.of(snapshotBytesPerSecond));
         try {
-            return new Opening(paced, random, helpers, bound, cut).open(cluster, node);
+            return new Opening(limited, random, executors, bound, cut).open(cluster, node);
         } catch (DiskFullException e) {
             throw new StorageException(
                     new Fault(

@@ -26,7 +26,7 @@ final class FileSystemDisk implements Disk {
     private static final Logger LOG = LoggerFactory.getLogger(FileSystemDisk.class);
 
     private final Path directory;
-    private final LargeWrites largeWrites = new LargeWrites();
+    private final LargeWrites writePolicy = new LargeWrites();
     private final DirectorySync directorySync;
 
     /**
@@ -80,7 +80,7 @@ final class FileSystemDisk implements Disk {
     }
 
     private static boolean hasIdentity(Path directory) {
-        return Files.exists(directory.resolve(IdentityFile.NAME));
+        return Files.exists(directory.resolve(FileNames.IDENTITY));
     }
 
     /** Makes the names in a directory durable. */
@@ -159,7 +159,7 @@ final class FileSystemDisk implements Disk {
     public File create(String name) throws IOException {
         try {
             return ChannelFile.open(
-                    directory.resolve(name), largeWrites, StandardOpenOption.CREATE_NEW);
+                    directory.resolve(name), writePolicy, StandardOpenOption.CREATE_NEW);
         } catch (IOException e) {
             throw Room.named(directory, e);
         }
@@ -168,7 +168,7 @@ final class FileSystemDisk implements Disk {
     @Override
     public File open(String name) throws IOException {
         try {
-            return ChannelFile.open(directory.resolve(name), largeWrites);
+            return ChannelFile.open(directory.resolve(name), writePolicy);
         } catch (NoSuchFileException e) {
             throw e;
         } catch (IOException e) {
@@ -192,7 +192,7 @@ final class FileSystemDisk implements Disk {
      */
     private boolean readsPastCache() throws IOException {
         if (!readsPastCache) {
-            File tried = UncachedFile.open(directory.resolve(IdentityFile.NAME), false);
+            File tried = UncachedFile.open(directory.resolve(FileNames.IDENTITY), false);
             if (tried != null) {
                 readsPastCache = true;
                 tried.close();

@@ -54,7 +54,7 @@ final class Flight implements Runnable {
 
     @Override
     public void run() {
-        for (Flight flight = this; flight != null && flight.write(); flight = flight.next) {
+        for (Flight task = this; task != null && task.write(); task = task.next) {
             // Keep the disk busy without a round trip through the log writer thread.
         }
     }

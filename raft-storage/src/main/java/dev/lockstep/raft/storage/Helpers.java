@@ -8,9 +8,9 @@ import java.util.function.Predicate;
  * The executors for I/O that does not have to run on the log writer thread.
  * @param preparing preallocates segments, reads ahead and writes the peers file
  * @param writing writes a batch while the next is filled; if it returns false, the log writer thread writes the batch after filling the next
- * @param leastBytes the smallest batch that is worth handing to another thread
+ * @param minHandoffBytes the smallest batch that is worth handing to another thread
  */
-record Helpers(Executor preparing, Predicate<Runnable> writing, int leastBytes) {
+record Helpers(Executor preparing, Predicate<Runnable> writing, int minHandoffBytes) {
     /**
      * Real threads, shared by all logs. Pooled writers exit after a minute of idleness.
      */

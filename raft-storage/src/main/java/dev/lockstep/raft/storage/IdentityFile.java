@@ -25,12 +25,11 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class IdentityFile {
-    static final String NAME = "identity";
     static final int FORMAT_VERSION = 1;
 
     private static final WholeFile FILE =
             new WholeFile(
-                    NAME,
+                    FileNames.IDENTITY,
                     0x4c4f434b53544944L,
                     FORMAT_VERSION,
                     4096,

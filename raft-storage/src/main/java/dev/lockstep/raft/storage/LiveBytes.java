@@ -38,7 +38,7 @@ final class LiveBytes {
             last = bySegment.computeIfAbsent(segment, Live::new);
         }
         Live live = last;
-        assert live.entries > 0 : Segment.name(segment) + " has no entries";
+        assert live.entries > 0 : FileNames.segment(segment) + " has no entries";
         live.entries--;
         live.bytes -= bytes;
         if (live.entries == 0) {

@@ -45,11 +45,11 @@ final class LogWalk {
     }
 
     void run() throws IOException {
-        List<String> names = disk.list().stream().filter(Segment::isName).toList();
+        List<String> names = disk.list().stream().filter(FileNames::isSegment).toList();
         int lastWritten = lastWritten(names);
         for (int i = 0; i < names.size(); i++) {
-            long sequence = Segment.sequenceOf(names.get(i));
-            long next = i == 0 ? sequence : Segment.sequenceOf(names.get(i - 1)) + 1;
+            long sequence = FileNames.sequenceOf(names.get(i));
+            long next = i == 0 ? sequence : FileNames.sequenceOf(names.get(i - 1)) + 1;
             if (!Segment.mayFollow(next, sequence)) {
                 String what = "its number cannot belong to a segment of this log, so a host will " + "not start here";
                 damage(Fault.Code.LOG_GAP, names.get(i), 0, 0, what, List.of(), false);
@@ -65,12 +65,12 @@ final class LogWalk {
                 }
             }
         }
-        long last = names.isEmpty() ? 0 : Segment.sequenceOf(names.get(names.size() - 1));
+        long last = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(names.size() - 1));
         if (reserve.provesOneBehind(last)) {
             String what = "it is missing, but existed before the previous segment's last entries were written";
-            damage(Fault.Code.LOG_GAP, Segment.name(last + 1), 0, 0, what, List.of(), false);
+            damage(Fault.Code.LOG_GAP, FileNames.segment(last + 1), 0, 0, what, List.of(), false);
         }
-        long first = names.isEmpty() ? 1 : Segment.sequenceOf(names.get(0));
+        long first = names.isEmpty() ? 1 : FileNames.sequenceOf(names.get(0));
         if (first > 1 && number == 0 && !explained) {
             missing(first - 1, first); // a segment is freed only after a later one holds data
         }
@@ -80,10 +80,10 @@ final class LogWalk {
         for (long sequence = from; sequence < until; sequence++) {
             damage(
                     Fault.Code.LOG_GAP,
-                    Segment.name(sequence),
+                    FileNames.segment(sequence),
                     0,
                     0,
-                    "it is missing, but " + Segment.name(until) + " exists",
+                    "it is missing, but " + FileNames.segment(until) + " exists",
                     List.of(),
                     false);
         }
@@ -91,7 +91,7 @@ final class LogWalk {
 
     private @Nullable Segment open(String name) throws IOException {
         try {
-            Segment segment = Segment.open(disk, Segment.sequenceOf(name), host);
+            Segment segment = Segment.open(disk, FileNames.sequenceOf(name), host);
             if (segment.state() == Segment.State.USABLE) {
                 return segment;
             }
@@ -141,7 +141,7 @@ final class LogWalk {
         for (; last > 0; last--) {
             Segment segment;
             try {
-                segment = Segment.open(disk, Segment.sequenceOf(names.get(last)), host);
+                segment = Segment.open(disk, FileNames.sequenceOf(names.get(last)), host);
             } catch (StorageException e) {
                 return last;
             }

@@ -38,14 +38,14 @@ final class LogWriter {
 
     private final Replicas replicas;
     private final Segments segments;
-    private final SegmentSupply supply;
-    private final Helpers helpers;
+    private final SegmentSupply preallocator;
+    private final Helpers executors;
     private final BatchBuffer batch;
 
     /** A batch is flushed when it would grow beyond this, unless it is one large record. */
-    private int mostBatchBlocks = MOST_BATCH_BLOCKS;
+    private int maxBatchBlocks = MOST_BATCH_BLOCKS;
 
-    private int mostCheckpointBlocks = MOST_CHECKPOINT_BLOCKS;
+    private int maxCheckpointBlocks = MOST_CHECKPOINT_BLOCKS;
 
     private final RecordDraft repeated = new RecordDraft();
     private final List<EntryIndex> unsynced = new ArrayList<>();
@@ -64,11 +64,11 @@ final class LogWriter {
      */
     private @Nullable DiskFullException full;
 
-    LogWriter(Recovery recovery, Segments segments, SegmentSupply supply, Helpers helpers) {
+    LogWriter(Recovery recovery, Segments segments, SegmentSupply preallocator, Helpers executors) {
         this.replicas = recovery.replicas();
         this.segments = segments;
-        this.supply = supply;
-        this.helpers = helpers;
+        this.preallocator = preallocator;
+        this.executors = executors;
         this.batch = new BatchBuffer(recovery.lastDirectory(), recovery.nextBlock());
         this.segment = recovery.current();
         this.nextBlock = recovery.nextBlock();
@@ -104,10 +104,10 @@ final class LogWriter {
             flush(); // determines the record's location
         }
         if (nextBlock + batch.blocksWith(record) > segment.reserveFrom()) {
-            if (!supply.hasNext()) {
+            if (!preallocator.hasNext()) {
                 flush(); // starts preallocation, unless nothing was written yet
             }
-            supply.awaitNext();
+            preallocator.awaitNext();
         }
         return write(record);
     }
@@ -163,12 +163,12 @@ final class LogWriter {
             seal();
         }
         int own = flights.size();
-        if (own > 0 && flights.getLast().batch().bytes() >= helpers.leastBytes()) {
+        if (own > 0 && flights.getLast().batch().bytes() >= executors.minHandoffBytes()) {
             if (isNew) {
                 handOverLast();
             }
             meanwhile.append();
-            if (!batch.isEmpty() && batch.bytes() >= helpers.leastBytes()) {
+            if (!batch.isEmpty() && batch.bytes() >= executors.minHandoffBytes()) {
                 seal();
                 handOverLast();
             }
@@ -194,7 +194,7 @@ final class LogWriter {
      */
     private void handOverLast() {
         Flight last = flights.removeLast();
-        last.handOver(flights.peekLast(), helpers.writing());
+        last.handOver(flights.peekLast(), executors.writing());
         flights.addLast(last);
     }
 
@@ -219,7 +219,7 @@ final class LogWriter {
             unsynced.removeIf(index -> index.synced(first.end()));
             // Preallocate only after this segment has a durable batch, so that at most one segment
             // is empty.
-            supply.prepare(segment.sequence() + 1);
+            preallocator.prepare(segment.sequence() + 1);
         }
     }
 
@@ -252,8 +252,8 @@ final class LogWriter {
      * Lowers the batch limits, so that tests can split a checkpoint with few groups.
      */
     void limitBatches(int blocks, int checkpointBlocks) {
-        mostBatchBlocks = blocks;
-        mostCheckpointBlocks = checkpointBlocks;
+        maxBatchBlocks = blocks;
+        maxCheckpointBlocks = checkpointBlocks;
     }
 
     /**
@@ -264,16 +264,16 @@ final class LogWriter {
     }
 
     private boolean fits(RecordDraft record) {
-        return fits(record, mostBatchBlocks);
+        return fits(record, maxBatchBlocks);
     }
 
-    private boolean fits(RecordDraft record, int mostBlocks) {
+    private boolean fits(RecordDraft record, int maxBlocks) {
         int blocks = batch.blocksWith(record);
-        return blocks <= segment.blocks() - nextBlock && (batch.isEmpty() || blocks <= mostBlocks);
+        return blocks <= segment.blocks() - nextBlock && (batch.isEmpty() || blocks <= maxBlocks);
     }
 
     private long put(RecordDraft record) {
-        assert fits(record, mostCheckpointBlocks)
+        assert fits(record, maxCheckpointBlocks)
                 : segment.name() + " has no space for " + record.length() + " bytes";
         int at = batch.add(record);
         return Place.of(segment.sequence(), nextBlock * Blocks.DATA_BYTES + at);
@@ -284,7 +284,7 @@ final class LogWriter {
      */
     private void roll(int recordBytes) throws IOException {
         assert batch.isEmpty() : "a batch cannot span segments";
-        segment = supply.take(segment.sequence() + 1, blocksFor(checkpointBytes(), recordBytes));
+        segment = preallocator.take(segment.sequence() + 1, blocksFor(checkpointBytes(), recordBytes));
         segments.add(segment);
         nextBlock = 1;
         batch.beginAt(nextBlock);
@@ -313,7 +313,7 @@ final class LogWriter {
      * Appends a checkpoint record. The segment was sized to hold the whole checkpoint.
      */
     private void repeat(RecordDraft record) throws IOException {
-        if (!fits(record, mostCheckpointBlocks)) {
+        if (!fits(record, maxCheckpointBlocks)) {
             try {
                 flush();
             } catch (DiskFullException e) {
@@ -346,13 +346,13 @@ final class LogWriter {
      */
     private int blocksFor(long checkpointBytes, int recordBytes) {
         int needed = 1 + blocks(checkpointBytes + recordBytes + DIRECTORY_BYTES);
-        int ordinary = supply.ordinaryBlocks();
+        int ordinary = preallocator.ordinaryBlocks();
         boolean fits = needed <= ordinary && blocks(checkpointBytes) <= ordinary / 2;
         return fits ? needed : needed + ordinary;
     }
 
     private int blocks(long bytes) {
-        long halfBatchBytes = mostBatchBlocks / 2L * Blocks.DATA_BYTES;
+        long halfBatchBytes = maxBatchBlocks / 2L * Blocks.DATA_BYTES;
         long batches = 1 + 2 * (bytes / halfBatchBytes);
         return Math.toIntExact((bytes + batches * BATCH_OVERHEAD_BYTES) / Blocks.DATA_BYTES + 1);
     }

@@ -58,7 +58,7 @@ record Loss(Fault.Code code, String what, boolean unreadable) {
                 beyondEnd ? Fault.Code.LOG_GAP : Fault.Code.LOG_CORRUPT,
                 where
                         + (beyondEnd
-                                ? "the file is too short to hold its synced data"
+                                ? "the file ends before the data synced there"
                                 : "the synced data there is corrupt"),
                 false);
     }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class Opening {
     private final Disk disk;
     private final RandomGenerator random;
-    private final Helpers helpers;
+    private final Helpers executors;
     private final int segmentBlocks;
     private final LogBound bound;
 
@@ -32,12 +32,12 @@ final class Opening {
     private final boolean cut;
 
     private final List<Segment> segments = new ArrayList<>();
-    private @Nullable SegmentSupply supply;
+    private @Nullable SegmentSupply preallocator;
 
-    Opening(Disk disk, RandomGenerator random, Helpers helpers, LogBound bound, boolean cut) {
+    Opening(Disk disk, RandomGenerator random, Helpers executors, LogBound bound, boolean cut) {
         this.disk = disk;
         this.random = random;
-        this.helpers = helpers;
+        this.executors = executors;
         this.segmentBlocks = Math.toIntExact(bound.segmentBytes() / Blocks.BYTES);
         this.bound = bound;
         this.cut = cut;
@@ -49,8 +49,8 @@ final class Opening {
             return open(lock, cluster, node);
         } catch (IOException | RuntimeException | Error e) {
             // Background work must end before the lock is released.
-            if (supply != null) {
-                close(supply, e);
+            if (preallocator != null) {
+                close(preallocator, e);
             }
             segments.forEach(segment -> close(segment.file(), e));
             close(lock, e);
@@ -68,14 +68,14 @@ final class Opening {
 
     private LogStore open(Closeable lock, ClusterId cluster, NodeId node) throws IOException {
         List<String> files = disk.list();
-        List<String> names = files.stream().filter(Segment::isName).toList();
+        List<String> names = files.stream().filter(FileNames::isSegment).toList();
         HostIdentity identity = IdentityFile.read(disk);
         boolean isNew = identity == null;
         if (identity == null) {
             if (!names.isEmpty()) {
                 throw Refusal.gap(
                         disk,
-                        IdentityFile.NAME,
+                        FileNames.IDENTITY,
                         "it is missing, but " + names.get(0) + " exists");
             }
             identity = new HostIdentity(cluster, node, Uuids.draw(random), 0, 0);
@@ -84,15 +84,15 @@ final class Opening {
         checkLogIsThere(names, identity);
         openSegments(names, identity.incarnation());
         Recovery recovery =
-                segments.isEmpty() ? null : new Recovery(disk, node, segments, helpers.preparing());
+                segments.isEmpty() ? null : new Recovery(disk, node, segments, executors.preparing());
         if (recovery != null && !cut && recovery.lacksLast()) {
             long last = segments.get(segments.size() - 1).sequence();
             segments.add(Segment.missing(last + 1, identity.incarnation()));
-            recovery = new Recovery(disk, node, segments, helpers.preparing());
+            recovery = new Recovery(disk, node, segments, executors.preparing());
         }
         if (identity.boot() == 0 && recovery != null && recovery.nextBatchNumber() > 1) {
             throw Refusal.corrupt(
-                    disk, IdentityFile.NAME, 0, "it is older than the log, which already holds data");
+                    disk, FileNames.IDENTITY, 0, "it is older than the log, which already holds data");
         }
         PeerTable peers = PeersFile.find(disk, cluster);
         // Validation is complete. A killed process may have left unsynced directory entries for
@@ -111,28 +111,28 @@ final class Opening {
         if (isNew) {
             IdentityFile.write(disk, identity);
         }
-        SegmentMaker maker = new SegmentMaker(disk, identity.incarnation());
+        SegmentMaker factory = new SegmentMaker(disk, identity.incarnation());
         Spares spares = new Spares(disk, segmentBlocks);
         spares.recover();
         SegmentSupply made =
-                new SegmentSupply(maker, spares, segmentBlocks, random, helpers.preparing());
-        supply = made;
+                new SegmentSupply(factory, spares, segmentBlocks, random, executors.preparing());
+        preallocator = made;
         if (recovery == null) {
             segments.add(made.take(1, segmentBlocks));
-            recovery = new Recovery(disk, node, segments, helpers.preparing());
+            recovery = new Recovery(disk, node, segments, executors.preparing());
         }
         recovery.settle();
         SnapshotFiles.deleteAll(disk, recovery.replicas().removedForGood());
         HostIdentity boot = identity.next(random.nextLong());
         IdentityFile.write(disk, boot);
-        return start(lock, boot, recovery, made, new PeerMemory(disk, peers, helpers.preparing()));
+        return start(lock, boot, recovery, made, new PeerMemory(disk, peers, executors.preparing()));
     }
 
     private LogStore start(
             Closeable lock,
             HostIdentity boot,
             Recovery recovery,
-            SegmentSupply supply,
+            SegmentSupply preallocator,
             PeerMemory peers)
             throws IOException {
         for (Segment segment : recovery.superfluous()) {
@@ -140,15 +140,15 @@ final class Opening {
         }
         Segment prepared = recovery.prepared();
         if (prepared != null) {
-            supply.offer(prepared);
+            preallocator.offer(prepared);
         } else {
-            supply.prepare(recovery.current().sequence() + 1);
+            preallocator.prepare(recovery.current().sequence() + 1);
         }
         if (recovery.needsNewSegment()) {
             recovery.beginAnew(random);
         }
         SharedLog log =
-                new SharedLog(disk, lock, boot, recovery, supply, bound, random, peers, helpers);
+                new SharedLog(disk, lock, boot, recovery, preallocator, bound, random, peers, executors);
         if (recovery.needsNewSegment()) {
             log.beginSegment();
         }
@@ -159,11 +159,11 @@ final class Opening {
      * Opens all segments. Recovery determines whether any before the first were freed or lost.
      */
     private void openSegments(List<String> names, UUID host) throws IOException {
-        long next = names.isEmpty() ? 0 : Segment.sequenceOf(names.get(0));
+        long next = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(0));
         for (String name : names) {
-            long sequence = Segment.sequenceOf(name);
+            long sequence = FileNames.sequenceOf(name);
             if (!Segment.mayFollow(next, sequence)) {
-                throw Refusal.stray(disk, name, Segment.name(Math.max(next, 1)));
+                throw Refusal.stray(disk, name, FileNames.segment(Math.max(next, 1)));
             }
             for (; next < sequence; next++) {
                 segments.add(Segment.missing(next, host));
@@ -196,7 +196,7 @@ final class Opening {
             throws StorageException {
         if (names.isEmpty() && identity.boot() > 0) {
             throw Refusal.gap(
-                    disk, Segment.name(1), "it is missing, although the host has started " + identity.boot() + " times");
+                    disk, FileNames.segment(1), "it is missing, although the host has started " + identity.boot() + " times");
         }
     }
 }

@@ -11,11 +11,11 @@ import java.util.List;
  */
 final class PacedDisk implements Disk {
     private final Disk disk;
-    private final Pace pace;
+    private final Pace limiter;
 
-    PacedDisk(Disk disk, Pace pace) {
+    PacedDisk(Disk disk, Pace limiter) {
         this.disk = disk;
-        this.pace = pace;
+        this.limiter = limiter;
     }
 
     @Override
@@ -36,7 +36,7 @@ final class PacedDisk implements Disk {
     @Override
     public File create(String name) throws IOException {
         File made = disk.create(name);
-        return SnapshotName.isAside(name) ? new PacedFile(made, pace) : made;
+        return SnapshotName.isAside(name) ? new PacedFile(made, limiter) : made;
     }
 
     @Override
@@ -51,7 +51,7 @@ final class PacedDisk implements Disk {
 
     @Override
     public File openToProve(String name) throws IOException {
-        return new PacedFile(disk.openToProve(name), pace);
+        return new PacedFile(disk.openToProve(name), limiter);
     }
 
     @Override
@@ -74,7 +74,7 @@ final class PacedDisk implements Disk {
         return disk.toString();
     }
 
-    private record PacedFile(File file, Pace pace) implements File {
+    private record PacedFile(File file, Pace limiter) implements File {
         @Override
         public String name() {
             return file.name();
@@ -88,7 +88,7 @@ final class PacedDisk implements Disk {
         @Override
         public int read(ByteBuffer target, long position) throws IOException {
             int bytes = file.read(target, position);
-            pace.spent(bytes);
+            limiter.spent(bytes);
             return bytes;
         }
 
@@ -96,7 +96,7 @@ final class PacedDisk implements Disk {
         public void write(ByteBuffer source, long position) throws IOException {
             int bytes = source.remaining();
             file.write(source, position);
-            pace.spent(bytes);
+            limiter.spent(bytes);
         }
 
         @Override

@@ -51,7 +51,7 @@ final class PeerMemory implements PeerBoots, Closeable {
             try {
                 verdict.accept(fault);
             } catch (RuntimeException | Error e) { // must not block the other requests or close()
-                LOG.error("The callback for the boot check of node {} failed", peer, e);
+                LOG.error("The callback for the boot check of node {} failed", peer.node(), e);
             }
         }
     }
@@ -69,7 +69,7 @@ final class PeerMemory implements PeerBoots, Closeable {
 
     @Override
     public void meet(HostIdentity peer, Consumer<@Nullable Fault> verdict) {
-        Question question = new Question(peer, verdict);
+        Question request = new Question(peer, verdict);
         boolean begins = false;
         boolean waits = false;
         Fault fault;
@@ -81,14 +81,14 @@ final class PeerMemory implements PeerBoots, Closeable {
             }
             if (waits) {
                 seen = seen.with(peer);
-                waiting.add(question);
+                waiting.add(request);
                 begins = !writing;
                 written = begins ? new CompletableFuture<>() : written;
                 writing = true;
             }
         }
         if (!waits) {
-            question.answer(fault);
+            request.answer(fault);
         } else if (begins) {
             begin();
         }
@@ -99,30 +99,30 @@ final class PeerMemory implements PeerBoots, Closeable {
             executor.execute(this::write);
         } catch (RuntimeException | Error e) { // nothing was written; the next request retries
             Fault fault = failed(e);
-            end().forEach(question -> question.answer(fault));
+            end().forEach(request -> request.answer(fault));
         }
     }
 
     private void write() {
-        List<Question> asked;
+        List<Question> requests;
         while (true) {
             PeerTable next;
             synchronized (this) {
                 if (waiting.isEmpty() || ended != null) {
-                    asked = end();
+                    requests = end();
                     break;
                 }
                 next = seen;
-                asked = waiting;
+                requests = waiting;
                 waiting = new ArrayList<>();
             }
             Fault fault = write(next);
-            for (Question question : asked) {
+            for (Question request : requests) {
                 // Two conflicting boots of one directory may share a write.
-                question.answer(fault != null ? fault : next.conflictOf(question.peer()));
+                request.answer(fault != null ? fault : next.conflictOf(request.peer()));
             }
         }
-        asked.forEach(question -> question.answer(closed()));
+        requests.forEach(request -> request.answer(closed()));
     }
 
     /**

@@ -277,7 +277,7 @@ final class Rebuilding {
                         .everything(
                                 new Loss(
                                         Fault.Code.LOG_CORRUPT,
-                                        Segment.name(segment) + ": the checkpoint written after earlier corruption " + "is damaged",
+                                        FileNames.segment(segment) + ": the checkpoint written after earlier corruption " + "is damaged",
                                         false));
             }
         }
@@ -316,7 +316,7 @@ final class Rebuilding {
     }
 
     private void replica(RecordHead head, ByteBuffer body) throws Damage {
-        ReplicaRecord said = ReplicaRecord.read(head, body);
+        ReplicaRecord reported = ReplicaRecord.read(head, body);
         if (body.hasRemaining()) {
             throw new Damage(body.remaining() + " unexpected bytes at the end of " + head);
         }
@@ -324,28 +324,28 @@ final class Rebuilding {
             saidHere.add(head.group());
         }
         ReplicaLog replica = find(head.group());
-        boolean beganAnew =
+        boolean wasReset =
                 replica != null
-                        && said.beganAnew() != null
-                        && !said.incarnation().equals(replica.id().incarnation());
-        if (replica == null || beganAnew || replica.doubt().isOfEverything()) {
+                        && reported.resetReason() != null
+                        && !reported.incarnation().equals(replica.id().incarnation());
+        if (replica == null || wasReset || replica.doubt().isOfEverything()) {
             boolean describes =
                     replica != null
                             || replicas.mayHaveLost(head.group())
                             || (firstSegment > 1 && !checkpoints.contains(firstSegment));
-            replica = made(said, describes, replica);
+            replica = made(reported, describes, replica);
             replicas.add(replica);
             latest = replica;
             builtHere.add(replica.key());
         }
-        replica.setBeganAnew(said.beganAnew());
+        replica.setBeganAnew(reported.resetReason());
         if (replica.doubt().isOfEntries()) {
-            replica.sawTimestamp(said.lastTimestampMillis()); // may come from a lost entry
+            replica.sawTimestamp(reported.lastTimestampMillis()); // may come from a lost entry
         }
-        String expected = said.summary(replica.lastTimestampMillis());
+        String expected = reported.summary(replica.lastTimestampMillis());
         if (!expected.equals(replica.summary())) {
             throw new Damage(
-                    "group '" + said.group() + "' is recorded as " + expected + ", but earlier records give " + replica.summary());
+                    "group '" + reported.group() + "' is recorded as " + expected + ", but earlier records give " + replica.summary());
         }
     }
 
@@ -353,16 +353,16 @@ final class Rebuilding {
      * @param describes whether the record may describe entries that were not replayed
      * @param before the replica as replayed so far, or null if there is none
      */
-    private ReplicaLog made(ReplicaRecord said, boolean describes, @Nullable ReplicaLog before) {
+    private ReplicaLog made(ReplicaRecord reported, boolean describes, @Nullable ReplicaLog before) {
         ReplicaLog made =
                 new ReplicaLog(
-                        said.group(),
-                        new ReplicaId(node, said.incarnation()),
+                        reported.group(),
+                        new ReplicaId(node, reported.incarnation()),
                         describes
                                 ? new EntryIndex(
-                                        said.base(), said.terms(), said.last(), replicas.live())
-                                : new EntryIndex(said.base(), replicas.live()));
-        made.sawTimestamp(said.lastTimestampMillis());
+                                        reported.base(), reported.terms(), reported.last(), replicas.live())
+                                : new EntryIndex(reported.base(), replicas.live()));
+        made.sawTimestamp(reported.lastTimestampMillis());
         if (before != null && before.id().equals(made.id())) {
             made.takePlaces(before);
             made.doubt().entriesLostWith(before.doubt());

@@ -51,4 +51,7 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
         return new RecordHead(
                 length, checksum, kind, from.getLong(), from.getLong(), from.getLong());
     }
+
+@Override
+public String toString() { return kind + " " + term + ":" + index + " (group key " + Long.toHexString(group) + ", " + length + " bytes, checksum " + Integer.toHexString(checksum) + ")"; }
 }

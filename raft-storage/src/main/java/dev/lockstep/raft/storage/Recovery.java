@@ -65,14 +65,14 @@ final class Recovery {
         this.scan = new BatchScan(disk, replay, damaged);
         SegmentReader reader = new SegmentReader(segments.get(0), executor);
         this.tailSegment = lastWritten(reader);
-        boolean isRotOnly = false;
+        boolean isInUnusedSpace = false;
         for (int i = 0; i < tailSegment; i++) {
             Tail end = scan(reader.on(segments.get(i)), i);
             if (!end.holdsNothing()) {
                 scan.lose(reader, end.from(), end.until()); // a later segment holds data
                 current = i; // never overwrite it
                 lostAtEnd = true;
-                isRotOnly = i == tailSegment - 1 && reader.isUnwritten(end.from());
+                isInUnusedSpace = i == tailSegment - 1 && reader.isUnwritten(end.from());
             }
         }
         this.tail = scan(reader.on(segments.get(tailSegment)), tailSegment);
@@ -85,13 +85,13 @@ final class Recovery {
             scan.lose(reader.on(segments.get(current)), nextBlock, nextBlock);
         }
         // An intact batch after the corruption would show by its number whether one is missing.
-        boolean allIsKnown = scan.end(isRotOnly && current < tailSegment);
+        boolean allIsKnown = scan.end(isInUnusedSpace && current < tailSegment);
         boolean beginningIsKnown =
                 replay.end(
                         new Loss(
                                 Fault.Code.LOG_GAP,
-                                Segment.name(first - 1)
-                                        + " in " + disk + ": it is missing, or was corrupt and quarantined, but " + Segment.name(first) + " needs data from it or before it",
+                                FileNames.segment(first - 1)
+                                        + " in " + disk + ": it is missing, or was corrupt and quarantined, but " + FileNames.segment(first) + " needs data from it or before it",
                                 false));
         this.needsNewSegment =
                 lostAtEnd
@@ -126,7 +126,7 @@ final class Recovery {
         }
         for (Loss each : losses) {
             if (each.unreadable()) {
-                throw Refusal.unreadable(each);
+                throw Refusal.unreadable(each.what());
             }
         }
     }
@@ -312,7 +312,7 @@ final class Recovery {
         if (whole < count) {
             long offset = position + (long) whole * Blocks.BYTES;
             String where = segment.name() + " at offset " + offset + " in " + disk + ": ";
-            throw Refusal.unreadable(new Loss(Fault.Code.STORAGE_FAILED, where + why, true));
+            throw Refusal.unreadable(where + why);
         }
     }
 

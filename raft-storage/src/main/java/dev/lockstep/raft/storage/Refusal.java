@@ -18,7 +18,7 @@ final class Refusal {
     }
 
     static StorageException corrupt(
-            Disk disk, String file, long offset, String what, String whatNow) {
+            Disk disk, String file, long offset, String what, String advice) {
         return new StorageException(
                 new Fault(
                         Fault.Code.LOG_CORRUPT,
@@ -30,7 +30,7 @@ final class Refusal {
                                 + ": "
                                 + what
                                 + "."
-                                + whatNow));
+                                + advice));
     }
 
     static StorageException lost(Disk disk, long index) {
@@ -40,7 +40,7 @@ final class Refusal {
                         "entry " + index + " of the log in " + disk + " is corrupt. It becomes readable once another member supplies a copy."));
     }
 
-    static StorageException unreadable(Loss loss) {
+    static StorageException unreadable(String problem) {
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Decodes the records of intact and salvaged batches and passes them to {@link Rebuilding}.
  */
 final class Replay {
-    private final Rebuilding rebuilding;
+    private final Rebuilding rebuilder;
     private final CRC32C crc = new CRC32C();
     private final ReserveUse reserve = new ReserveUse();
 
@@ -20,14 +20,14 @@ final class Replay {
      * @param firstSegment the first segment of the log; earlier ones were freed
      */
     Replay(NodeId node, Replicas replicas, long firstSegment) {
-        this.rebuilding = new Rebuilding(node, replicas, firstSegment);
+        this.rebuilder = new Rebuilding(node, replicas, firstSegment);
     }
 
     /**
      * Returns the segments that start with a complete checkpoint.
      */
     NavigableSet<Long> checkpoints() {
-        return rebuilding.checkpoints();
+        return rebuilder.checkpoints();
     }
 
     /**
@@ -41,7 +41,7 @@ final class Replay {
      * Returns whether the log ends within a checkpoint.
      */
     boolean endsInCheckpoint() {
-        return rebuilding.endsInCheckpoint();
+        return rebuilder.endsInCheckpoint();
     }
 
     /**
@@ -66,7 +66,7 @@ final class Replay {
         int end = BatchHead.BYTES + batch.recordBytes();
         int at = BatchHead.BYTES;
         int entriesEnd = 0;
-        rebuilding.in(segment.sequence());
+        rebuilder.in(segment.sequence());
         for (int i = 0; i < batch.records(); i++) {
             ByteBuffer record = data.slice(at, end - at);
             RecordHead head = RecordHead.read(record);
@@ -77,7 +77,7 @@ final class Replay {
             if (head.checksum() != checksum(record.limit(head.length()))) {
                 throw new Damage("record " + (i + 1) + " fails its checksum: " + head);
             }
-            rebuilding.record(head, record, Place.of(segment.sequence(), dataBase + at));
+            rebuilder.record(head, record, Place.of(segment.sequence(), dataBase + at));
             at += head.length();
             entriesEnd = head.kind() == RecordKind.ENTRY ? at : entriesEnd;
         }
@@ -109,12 +109,12 @@ final class Replay {
             BatchDirectory directory = new BatchDirectory(ByteBuffer.allocate(0));
             for (int i = 0; i < head.records(); i++) {
                 ByteBuffer record = records.slice();
-                RecordHead said = RecordHead.read(record);
-                if (said.checksum() != checksum(record.limit(said.length()))) {
+                RecordHead reported = RecordHead.read(record);
+                if (reported.checksum() != checksum(record.limit(reported.length()))) {
                     return null;
                 }
-                directory.add(said);
-                records.position(records.position() + said.length());
+                directory.add(reported);
+                records.position(records.position() + reported.length());
             }
             return records.hasRemaining() ? null : directory.listed();
         } catch (Damage
@@ -133,7 +133,7 @@ final class Replay {
             throws Damage, StorageException {
         long sequence = batch.segment().sequence();
         int dataBase = batch.from() * Blocks.DATA_BYTES;
-        rebuilding.in(sequence);
+        rebuilder.in(sequence);
         try {
             BatchDirectory.Cursor cursor = new BatchDirectory.Cursor(directory);
             int at = BatchHead.BYTES;
@@ -141,9 +141,9 @@ final class Replay {
                 RecordHead head = cursor.next();
                 ByteBuffer record = batch.bytes(at, head.length());
                 if (record != null && isWhole(head, record)) {
-                    rebuilding.record(head, record, Place.of(sequence, dataBase + at));
+                    rebuilder.record(head, record, Place.of(sequence, dataBase + at));
                 } else {
-                    rebuilding.lost(head, why);
+                    rebuilder.lost(head, why);
                 }
                 at += head.length();
             }
@@ -165,15 +165,15 @@ final class Replay {
      * Reports unidentified lost records in a segment. All state is unknown until it is restated.
      */
     void lostUnknown(Loss why, Segment segment) {
-        rebuilding.in(segment.sequence());
-        rebuilding.lostUnknown(why);
+        rebuilder.in(segment.sequence());
+        rebuilder.lostUnknown(why);
     }
 
     /**
      * Reports unidentified lost records anywhere before this point.
      */
     void lostUnknown(Loss why) {
-        rebuilding.lostUnknown(why);
+        rebuilder.lostUnknown(why);
     }
 
     /**
@@ -181,7 +181,7 @@ final class Replay {
      * @return whether nothing is lost beyond what was already reported
      */
     boolean end(Loss beforeFirst) {
-        return rebuilding.end(beforeFirst);
+        return rebuilder.end(beforeFirst);
     }
 
     private int checksum(ByteBuffer record) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param terms the position of the first retained entry of each term
  * @param last the position of the last entry
  * @param lastTimestampMillis an upper bound on all entry timestamps so far
- * @param beganAnew why it replaced an earlier replica, or null if it is the first
+ * @param resetReason why it replaced an earlier replica, or null if it is the first
  */
 record ReplicaRecord(
         GroupId group,
@@ -25,7 +25,7 @@ record ReplicaRecord(
         List<LogPosition> terms,
         LogPosition last,
         long lastTimestampMillis,
-        @Nullable BeganAnew beganAnew) {
+        @Nullable BeganAnew resetReason) {
     /**
      * The maximum array length, which no writer's {@link EntryIndex} can have exceeded.
      */

@@ -39,8 +39,8 @@ final class Room {
 
     private static boolean isFull(Path path, IOException e) {
         // A file's name must not be mistaken for the reason.
-        String said = String.valueOf(e.getMessage()).replace(path.toString(), "");
-        return WORDS.stream().anyMatch(said::contains) || isReadOnly(path);
+        String reported = String.valueOf(e.getMessage()).replace(path.toString(), "");
+        return WORDS.stream().anyMatch(reported::contains) || isReadOnly(path);
     }
 
     private static boolean isReadOnly(Path path) {
@@ -82,9 +82,9 @@ final class Room {
         } catch (OutOfMemoryError e) {
             // Only the translated text is missed.
         } catch (IOException | RuntimeException e) {
-            String said = e.getMessage();
-            if (Files.exists(Path.of("/dev/full")) && said != null && !said.contains("/dev/full")) {
-                words.add(said);
+            String reported = e.getMessage();
+            if (Files.exists(Path.of("/dev/full")) && reported != null && !reported.contains("/dev/full")) {
+                words.add(reported);
             }
         }
         return List.copyOf(words);

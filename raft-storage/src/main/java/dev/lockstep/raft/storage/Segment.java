@@ -41,7 +41,6 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         this(header, file, State.USABLE);
     }
 
-    static final String KEPT_PREFIX = "damaged-";
 
     private static final int RESERVED_PART = 4;
 
@@ -50,21 +49,9 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
      */
     private static final long MOST_MISSING = 1 << 16;
 
-    private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.log");
-    private static final int DIGITS_AT = 4;
-    private static final int DIGITS_UNTIL = 20;
 
-    static String name(long sequence) {
-        return String.format(Locale.ROOT, "wal-%016x.log", sequence);
-    }
 
-    static boolean isName(String file) {
-        return NAME.matcher(file).matches();
-    }
 
-    static long sequenceOf(String name) {
-        return Long.parseUnsignedLong(name.substring(DIGITS_AT, DIGITS_UNTIL), 16);
-    }
 
     /**
      * Returns whether {@code sequence} is plausible where segment {@code next} is expected.
@@ -77,7 +64,7 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
      * Opens a segment. An unusable header is reconstructed from the batches if possible.
      */
     static Segment open(Disk disk, long sequence, UUID host) throws IOException {
-        String name = name(sequence);
+        String name = FileNames.segment(sequence);
         Disk.File file = disk.open(name);
         try {
             return new Segment(SegmentHeader.read(disk, file, name, sequence, host), file);
@@ -95,7 +82,7 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
      * Returns a placeholder for a missing file.
      */
     static Segment missing(long sequence, UUID host) {
-        return new Segment(unknown(sequence, 2, host), new MissingFile(name(sequence)), State.LOST);
+        return new Segment(unknown(sequence, 2, host), new MissingFile(FileNames.segment(sequence)), State.LOST);
     }
 
     /**
@@ -171,7 +158,7 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
     }
 
     String name() {
-        return name(sequence());
+        return FileNames.segment(sequence());
     }
 
     long sequence() {

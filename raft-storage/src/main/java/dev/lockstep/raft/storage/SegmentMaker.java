@@ -45,12 +45,12 @@ final class SegmentMaker {
     Segment make(long sequence, long generation, int blocks, @Nullable String spare)
             throws IOException {
         SegmentHeader header = new SegmentHeader(sequence, generation, blocks, host);
-        String aside = spare == null ? ASIDE : spare;
+        String tempName = spare == null ? ASIDE : spare;
         try {
             if (spare == null) {
                 begin((long) blocks * Blocks.BYTES);
             }
-            try (Disk.File file = spare == null ? disk.create(aside) : disk.open(aside)) {
+            try (Disk.File file = spare == null ? disk.create(tempName) : disk.open(tempName)) {
                 if (spare == null) {
                     write(header, file);
                 } else {
@@ -58,7 +58,7 @@ final class SegmentMaker {
                 }
                 file.sync();
             }
-            disk.rename(aside, Segment.name(sequence));
+            disk.rename(tempName, FileNames.segment(sequence));
         } catch (IOException | RuntimeException | Error e) {
             if (spare == null) {
                 giveUp(e);
@@ -68,7 +68,7 @@ final class SegmentMaker {
             throw e;
         }
         disk.syncDirectory();
-        return new Segment(header, openMade(Segment.name(sequence)));
+        return new Segment(header, openMade(FileNames.segment(sequence)));
     }
 
     /**

@@ -90,8 +90,8 @@ final class SegmentReader {
     boolean isUnwritten(int from) throws IOException {
         for (int block = from; block < segment.blocks(); block++) {
             Blocks.State state = state(block);
-            boolean mayBeRot = block > from && segment.isUsable();
-            if (state == Blocks.State.INTACT || state == Blocks.State.ROTTEN && !mayBeRot) {
+            boolean mayBeUnused = block > from && segment.isUsable();
+            if (state == Blocks.State.INTACT || state == Blocks.State.ROTTEN && !mayBeUnused) {
                 return false;
             }
         }

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 final class SegmentSupply implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentSupply.class);
 
-    private final SegmentMaker maker;
+    private final SegmentMaker factory;
     private final Spares spares;
     private final int blocks;
     private final RandomGenerator random;
@@ -51,12 +51,12 @@ final class SegmentSupply implements Closeable {
      * @param executor runs the preallocation; the calling thread in simulation
      */
     SegmentSupply(
-            SegmentMaker maker,
+            SegmentMaker factory,
             Spares spares,
             int blocks,
             RandomGenerator random,
             Executor executor) {
-        this.maker = maker;
+        this.factory = factory;
         this.spares = spares;
         this.blocks = blocks;
         this.random = random;
@@ -105,7 +105,7 @@ final class SegmentSupply implements Closeable {
                 executor.execute(
                         () -> {
                             try {
-                                making.complete(maker.make(sequence, generation, blocks, spare));
+                                making.complete(factory.make(sequence, generation, blocks, spare));
                             } catch (Throwable e) {
                                 making.completeExceptionally(e);
                             }
@@ -162,7 +162,7 @@ final class SegmentSupply implements Closeable {
     private Segment make(long sequence, int atLeastBlocks) throws IOException {
         String spare = atLeastBlocks <= blocks ? spares.take() : null;
         try {
-            return maker.make(sequence, generation(), Math.max(blocks, atLeastBlocks), spare);
+            return factory.make(sequence, generation(), Math.max(blocks, atLeastBlocks), spare);
         } catch (DiskFullException e) {
             full = e;
             largerBlocks = atLeastBlocks > blocks ? atLeastBlocks : 0;
@@ -190,7 +190,7 @@ final class SegmentSupply implements Closeable {
             return;
         }
         if (next == null || next.isDone() && !next.isCompletedExceptionally()) {
-            if (largerBlocks == 0 || maker.hasRoomFor(largerBlocks)) {
+            if (largerBlocks == 0 || factory.hasRoomFor(largerBlocks)) {
                 full = null; // the next segment exists or was not requested yet
                 largerBlocks = 0;
             }
@@ -206,8 +206,8 @@ final class SegmentSupply implements Closeable {
     private void noteFailure() {
         if (next != null
                 && next.isCompletedExceptionally()
-                && failureOf(next) instanceof DiskFullException noRoom) {
-            full = noRoom;
+                && failureOf(next) instanceof DiskFullException diskFull) {
+            full = diskFull;
         }
     }
 
@@ -239,9 +239,9 @@ final class SegmentSupply implements Closeable {
         if (failure == null) {
             return next.join();
         }
-        if (failure instanceof DiskFullException noRoom) {
-            full = noRoom;
-            throw noRoom;
+        if (failure instanceof DiskFullException diskFull) {
+            full = diskFull;
+            throw diskFull;
         }
         return makeAgain(failure);
     }
@@ -250,7 +250,7 @@ final class SegmentSupply implements Closeable {
      * Retries with another file, because a failed sync must not be repeated.
      */
     private Segment makeAgain(Throwable why) throws IOException {
-        LOG.warn("Preallocation of {} failed; retrying now", Segment.name(nextSequence), why);
+        LOG.warn("Preallocation of {} failed; retrying now", FileNames.segment(nextSequence), why);
         nextSpare = null;
         try {
             Segment made = make(nextSequence, blocks);

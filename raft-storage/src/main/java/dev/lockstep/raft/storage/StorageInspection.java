@@ -72,7 +72,7 @@ public final class StorageInspection {
      * Returns the names of the segment files in log order.
      */
     public static List<String> segments(Disk disk) throws IOException {
-        return disk.list().stream().filter(Segment::isName).toList();
+        return disk.list().stream().filter(FileNames::isSegment).toList();
     }
 
     /**

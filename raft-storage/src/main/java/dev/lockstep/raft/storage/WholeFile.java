@@ -21,10 +21,10 @@ import java.util.zip.CRC32C;
  *  The envelope is the same in every format version.
  * @param name the file name; the temporary file adds {@link #ASIDE}
  * @param content the file's description in messages
- * @param whatNow the consequence and remedy to report if it is corrupt
+ * @param advice the consequence and remedy to report if it is corrupt
  */
 record WholeFile(
-        String name, long magic, int version, int mostBytes, String content, String whatNow) {
+        String name, long magic, int version, int maxBytes, String content, String advice) {
     static final String ASIDE = ".tmp";
     static final int ENVELOPE_BYTES = 20;
 
@@ -39,7 +39,7 @@ record WholeFile(
      * Returns a buffer for new contents, positioned after the envelope.
      */
     ByteBuffer begin() {
-        ByteBuffer bytes = ByteBuffer.allocate(mostBytes);
+        ByteBuffer bytes = ByteBuffer.allocate(maxBytes);
         return bytes.putLong(magic).putInt(version).putInt(0).putInt(0);
     }
 
@@ -137,20 +137,20 @@ record WholeFile(
 
     private ByteBuffer readAll(Disk.File file, Disk disk) throws StorageException {
         try {
-            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), mostBytes + 1));
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), maxBytes + 1));
             return bytes.limit(file.read(bytes, 0)).position(0);
         } catch (IOException e) {
             // The file may be intact and readable next time.
             throw new StorageException(
                     new Fault(
                             Fault.Code.STORAGE_FAILED,
-                            name + " in " + disk + ": the file cannot be read (" + e.getMessage() + "). Repair the disk and restart. If the read error persists:" + whatNow),
+                            name + " in " + disk + ": the file cannot be read (" + e.getMessage() + "). Repair the disk and restart. If the read error persists:" + advice),
                     e);
         }
     }
 
     StorageException corrupt(Disk disk, long offset, String what) {
-        return Refusal.corrupt(disk, name, offset, what, whatNow);
+        return Refusal.corrupt(disk, name, offset, what, advice);
     }
 
     private static int checksum(ByteBuffer bytes) {

@@ -75,7 +75,7 @@ class AppendedMeanwhileTest {
     }
 
     private long segments() throws IOException {
-        return disk.list().stream().filter(Segment::isName).count();
+        return disk.list().stream().filter(FileNames::isSegment).count();
     }
 
     /** As in a host: each batch is large enough to be another thread's. */

@@ -24,7 +24,7 @@ class BatchBufferTest {
     private static Segment segment(int blocks) {
         return new Segment(
                 new SegmentHeader(3, GENERATION, blocks, new UUID(1, 2)),
-                new MissingFile(Segment.name(3)));
+                new MissingFile(FileNames.segment(3)));
     }
 
     /** One entry, such that the batch needs exactly so many blocks. */

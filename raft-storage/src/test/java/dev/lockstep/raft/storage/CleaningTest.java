@@ -68,7 +68,7 @@ class CleaningTest {
     }
 
     private List<String> segments() {
-        return disk.list().stream().filter(Segment::isName).toList();
+        return disk.list().stream().filter(FileNames::isSegment).toList();
     }
 
     private static List<Entry> quiet(int count, int bytes) {
@@ -124,7 +124,7 @@ class CleaningTest {
                 assertThat(store.replica(QUIET).configurations()).containsExactly(CONFIGURATION);
             }
         }
-        assertThat(segments()).doesNotContain(Segment.name(20));
+        assertThat(segments()).doesNotContain(FileNames.segment(20));
         store.close();
     }
 
@@ -136,7 +136,7 @@ class CleaningTest {
         append(store, BUSY, 40, 900);
         compact(store, BUSY);
         append(store, BUSY, 40, 900);
-        assertThat(segments()).doesNotContain(Segment.name(1));
+        assertThat(segments()).doesNotContain(FileNames.segment(1));
         store.append(Samples.term(QUIET, 2));
         store.append(Samples.truncation(QUIET, 4, entry(2, 4, 100)));
         store.sync();
@@ -162,11 +162,11 @@ class CleaningTest {
         append(store, BUSY, 40, 900);
         compact(store, BUSY);
         append(store, BUSY, 5, 900);
-        assertThat(segments()).as("a twelfth").contains(Segment.name(1));
+        assertThat(segments()).as("a twelfth").contains(FileNames.segment(1));
         append(store, BUSY, 80, 900);
         compact(store, BUSY);
         append(store, BUSY, 5, 900);
-        assertThat(segments()).as("less than a part of 32").doesNotContain(Segment.name(1));
+        assertThat(segments()).as("less than a part of 32").doesNotContain(FileNames.segment(1));
         store.close();
     }
 
@@ -177,11 +177,11 @@ class CleaningTest {
         append(store, QUIET, 20, 1500);
         append(store, BUSY, 15, 900);
         compact(store, BUSY);
-        assertThat(segments()).as("half of it would have to be copied").contains(Segment.name(1));
+        assertThat(segments()).as("half of it would have to be copied").contains(FileNames.segment(1));
         append(store, BUSY, 70, 900);
         compact(store, BUSY);
         append(store, BUSY, 10, 900);
-        assertThat(segments()).as("beyond half of the bound").doesNotContain(Segment.name(1));
+        assertThat(segments()).as("beyond half of the bound").doesNotContain(FileNames.segment(1));
         assertThat(Samples.log(store, QUIET)).isEqualTo(quiet(21, 1500));
         store.close();
         try (LogStore again = open(2, 14)) {
@@ -217,11 +217,11 @@ class CleaningTest {
         append(store, QUIET, 1, 400);
         store.close();
         try (LogStore rotten = open(2, 100)) {
-            disk.flip(Segment.name(1), indexOf(disk.bytes(Segment.name(1)), entry(1, 2, 400)));
+            disk.flip(FileNames.segment(1), indexOf(disk.bytes(FileNames.segment(1)), entry(1, 2, 400)));
             append(rotten, BUSY, 60, 900);
             compact(rotten, BUSY);
             append(rotten, BUSY, 60, 900);
-            assertThat(segments()).contains(Segment.name(1));
+            assertThat(segments()).contains(FileNames.segment(1));
             assertThat(rotten.read(QUIET, 1, 1)).containsExactly(CONFIGURATION);
             assertThatThrownBy(() -> rotten.read(QUIET, 2, 1)).hasMessageContaining("LOG_CORRUPT");
         }
@@ -259,12 +259,12 @@ class CleaningTest {
         append(store, QUIET, 1, 400);
         store.close();
         AtomicReference<Throwable> why = new AtomicReference<>();
-        try (LogStore unread = open(new Unread(disk, Segment.name(1), why), 2, 100)) {
+        try (LogStore unread = open(new Unread(disk, FileNames.segment(1), why), 2, 100)) {
             why.set(new IOException("Input/output error"));
             append(unread, BUSY, 60, 900);
             compact(unread, BUSY);
             append(unread, BUSY, 60, 900);
-            assertThat(segments()).contains(Segment.name(1));
+            assertThat(segments()).contains(FileNames.segment(1));
             why.set(null);
             assertThat(unread.read(QUIET, 1, 10_000)).isEqualTo(quiet(2, 400));
         }
@@ -278,16 +278,16 @@ class CleaningTest {
         append(store, QUIET, 1, 400);
         store.close();
         AtomicReference<Throwable> why = new AtomicReference<>();
-        try (LogStore tight = open(new Unread(disk, Segment.name(1), why), 2, 100)) {
+        try (LogStore tight = open(new Unread(disk, FileNames.segment(1), why), 2, 100)) {
             why.set(new OutOfMemoryError("Java heap space"));
             append(tight, BUSY, 60, 900);
             compact(tight, BUSY);
             append(tight, BUSY, 60, 900);
-            assertThat(segments()).contains(Segment.name(1));
+            assertThat(segments()).contains(FileNames.segment(1));
             why.set(null);
             compact(tight, BUSY);
             append(tight, BUSY, 60, 900);
-            assertThat(segments()).doesNotContain(Segment.name(1));
+            assertThat(segments()).doesNotContain(FileNames.segment(1));
             assertThat(tight.read(QUIET, 1, 10_000)).isEqualTo(quiet(2, 400));
         }
     }
@@ -374,7 +374,7 @@ class CleaningTest {
     }
 
     private static long lastOf(List<String> segments) {
-        return Segment.sequenceOf(segments.get(segments.size() - 1));
+        return FileNames.sequenceOf(segments.get(segments.size() - 1));
     }
 
     /**
@@ -406,10 +406,10 @@ class CleaningTest {
         }
         assertThat(syncs).isGreaterThan(5);
         assertThat(store.isFull()).isFalse();
-        for (int i = 0; i < 100 && segments().contains(Segment.name(5)); i++) {
+        for (int i = 0; i < 100 && segments().contains(FileNames.segment(5)); i++) {
             append(store, BUSY, 1, 900);
         }
-        assertThat(segments()).doesNotContain(Segment.name(5));
+        assertThat(segments()).doesNotContain(FileNames.segment(5));
         assertThat(Samples.log(store, QUIET)).containsExactly(entries);
         store.close();
         try (LogStore again = open(2, 40)) {
@@ -436,9 +436,9 @@ class CleaningTest {
         store.sync();
         append(store, BUSY, 90, 100_000);
         compact(store, BUSY);
-        assertThat(segments()).contains(Segment.name(1));
+        assertThat(segments()).contains(FileNames.segment(1));
         int syncs = 0;
-        for (; segments().contains(Segment.name(1)); syncs++) {
+        for (; segments().contains(FileNames.segment(1)); syncs++) {
             store.sync();
             assertThat(syncs).isLessThan(20);
         }

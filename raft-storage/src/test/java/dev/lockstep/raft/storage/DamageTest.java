@@ -31,7 +31,7 @@ class DamageTest {
     private static final int[] MASKS = {1, 0x80, 0xff};
     private static final boolean ALL_MASKS = Boolean.getBoolean("lockstep.long");
 
-    private static final String FIRST = Segment.name(1);
+    private static final String FIRST = FileNames.segment(1);
 
     /** The segment before and after the last batch, which fills several blocks. */
     private byte[] before;

@@ -42,7 +42,7 @@ class DamageThenCrashTest {
     }
 
     private int endOfLog() {
-        byte[] bytes = disk.bytes(Segment.name(1));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
         int end = bytes.length;
         while (bytes[end - 1] == 0) {
             end--;
@@ -61,12 +61,12 @@ class DamageThenCrashTest {
     @Test
     void whatStandsForABlockThatNobodyReadsAsTheRefusalAdvisesIsDamage() throws IOException {
         write();
-        byte[] whole = disk.bytes(Segment.name(1));
+        byte[] whole = disk.bytes(FileNames.segment(1));
         int end = endOfLog();
         for (int block = 1; block < end; block++) {
             byte[] copied = whole.clone();
             Arrays.fill(copied, block * Blocks.BYTES, (block + 1) * Blocks.BYTES, (byte) 255);
-            try (LogStore store = Samples.open(disk.copy().put(Segment.name(1), copied), 2)) {
+            try (LogStore store = Samples.open(disk.copy().put(FileNames.segment(1), copied), 2)) {
                 assertPromisesAreKept(store.replica(GROUP), "block " + block);
             }
         }
@@ -75,7 +75,7 @@ class DamageThenCrashTest {
     @Test
     void aCrashWhileTheLogIsOpenedBehindADamagedEntryOverwritesNothing() throws IOException {
         write();
-        disk.flip(Segment.name(1), (endOfLog() - 4) * Blocks.BYTES + 100);
+        disk.flip(FileNames.segment(1), (endOfLog() - 4) * Blocks.BYTES + 100);
         try (LogStore store = Samples.open(disk.copy(), 2)) {
             assertThat(store.replica(GROUP).damaged()).containsExactly(new LogPosition(3, 2));
         }
@@ -170,7 +170,7 @@ class DamageThenCrashTest {
         }
         for (String name : before.list()) {
             int at =
-                    Segment.isName(name)
+                    FileNames.isSegment(name)
                             ? Arrays.mismatch(before.bytes(name), voted.bytes(name))
                             : -1;
             if (at >= 0) {
@@ -189,13 +189,13 @@ class DamageThenCrashTest {
                     new ReplicaWrite(
                             OTHER, Samples.founding(true), new HardState(2, null), 0, List.of()));
             store.sync();
-            before = disk.bytes(Segment.name(1));
+            before = disk.bytes(FileNames.segment(1));
             store.replica(GROUP);
-            at = Arrays.mismatch(before, disk.bytes(Segment.name(1)));
+            at = Arrays.mismatch(before, disk.bytes(FileNames.segment(1)));
             store.append(term(OTHER, 4));
             store.sync();
         }
-        disk.flip(Segment.name(1), at / Blocks.BYTES * Blocks.BYTES + 122);
+        disk.flip(FileNames.segment(1), at / Blocks.BYTES * Blocks.BYTES + 122);
         for (long life = 2; life <= 4; life++) {
             try (LogStore store = Samples.open(disk, life)) {
                 assertThat(store.replica(OTHER).beganAnew()).isNull();

@@ -60,7 +60,7 @@ class DamagedGroupsTest {
     }
 
     private long sizeOfLog() {
-        byte[] bytes = disk.bytes(Segment.name(1));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
         int end = bytes.length;
         while (bytes[end - 1] == 0) {
             end--;
@@ -92,7 +92,7 @@ class DamagedGroupsTest {
             store.sync();
         }
         store.close();
-        List<String> names = disk.list().stream().filter(Segment::isName).sorted().toList();
+        List<String> names = disk.list().stream().filter(FileNames::isSegment).sorted().toList();
         String newest = names.get(names.size() - 2);
         disk.delete(newest);
         if (preparedToo) {
@@ -121,7 +121,7 @@ class DamagedGroupsTest {
         store.sync();
         RecoveredReplica other = store.replica(OTHER);
         store.close();
-        rot(Segment.name(1), at + 100);
+        rot(FileNames.segment(1), at + 100);
 
         LogStore opened = Samples.open(disk, 2);
         RecoveredReplica anew = opened.replica(GROUP);
@@ -155,14 +155,14 @@ class DamagedGroupsTest {
         RecoveredReplica replica = store.replica(GROUP);
         store.close();
         CrashDisk whole = disk.copy();
-        rot(Segment.name(1), at + 100);
+        rot(FileNames.segment(1), at + 100);
         try (LogStore opened = Samples.open(disk, 2)) {
             assertThat(opened.replica(GROUP)).isEqualTo(replica);
             assertThat(opened.replica(OTHER).beganAnew()).isNull();
         }
         // The last one is made good by nothing.
-        disk.put(Segment.name(1), whole.bytes(Segment.name(1)));
-        rot(Segment.name(1), at + Blocks.BYTES + 100);
+        disk.put(FileNames.segment(1), whole.bytes(FileNames.segment(1)));
+        rot(FileNames.segment(1), at + Blocks.BYTES + 100);
         try (LogStore opened = Samples.open(disk, 3)) {
             assertThat(opened.replica(GROUP).beganAnew()).isNotNull();
         }
@@ -180,7 +180,7 @@ class DamagedGroupsTest {
         store.sync();
         RecoveredReplica replica = store.replica(GROUP);
         store.close();
-        rot(Segment.name(1), at + 100);
+        rot(FileNames.segment(1), at + 100);
         try (LogStore opened = Samples.open(disk, 2)) {
             assertThat(opened.replica(GROUP)).isEqualTo(replica);
             assertThat(opened.replica(GROUP).lastIndex()).isEqualTo(1);
@@ -190,7 +190,7 @@ class DamagedGroupsTest {
     @Test
     void whereNobodyKnowsWhatWasLostEveryGroupBeginsAnew() throws IOException {
         writeBoth().close();
-        rot(Segment.name(1), sizeOfLog() - Blocks.BYTES + 100); // the last block of all
+        rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100); // the last block of all
         LogStore opened = Samples.open(disk, 2);
         assertThat(opened.replica(GROUP).beganAnew()).isNotNull();
         assertThat(opened.replica(OTHER).beganAnew()).isNotNull();
@@ -206,8 +206,8 @@ class DamagedGroupsTest {
     @Test
     void whereOnlyASegmentThatWasNeverUsedIsLeftEveryGroupBeginsAnew() throws IOException {
         writeBoth().close();
-        disk.remove(Segment.name(1));
-        assertThat(disk.list()).contains(Segment.name(2));
+        disk.remove(FileNames.segment(1));
+        assertThat(disk.list()).contains(FileNames.segment(2));
 
         Set<ReplicaId> ids = new TreeSet<>(Comparator.comparing(ReplicaId::toString));
         for (long life = 2; life <= 3; life++) { // what was said once is durable
@@ -234,7 +234,7 @@ class DamagedGroupsTest {
         store.append(term(OTHER, 1));
         store.sync();
         store.close();
-        rot(Segment.name(1), sizeOfLog() - Blocks.BYTES + 100);
+        rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
         try (LogStore opened = Samples.open(disk, 2)) {
             RecoveredReplica witness = opened.replica(GROUP);
             assertThat(witness.beganAnew()).isNotNull();
@@ -249,20 +249,20 @@ class DamagedGroupsTest {
     void aCheckpointTellsWhichGroupsALostSegmentTouched() throws IOException {
         LogStore store = writeBoth();
         long last = 0;
-        while (!disk.list().contains(Segment.name(5))) {
+        while (!disk.list().contains(FileNames.segment(5))) {
             store.append(entries(GROUP, entry(1, ++last, 3000)));
             store.sync();
         }
         RecoveredReplica other = store.replica(OTHER);
         store.close();
         for (long lost = 2; lost <= 3; lost++) {
-            CrashDisk damaged = disk.copy().remove(Segment.name(lost));
+            CrashDisk damaged = disk.copy().remove(FileNames.segment(lost));
             try (LogStore opened = Samples.open(damaged, 2)) {
                 RecoveredReplica found = opened.replica(GROUP);
                 assertThat(found.beganAnew()).as("%d", lost).isNull();
                 assertThat(found.damaged()).as("%d", lost).isNotEmpty();
                 assertThat(found.damage().message())
-                        .startsWith(Segment.name(lost) + " in simulated disk: it is missing");
+                        .startsWith(FileNames.segment(lost) + " in simulated disk: it is missing");
                 assertThat(found.lastIndex()).isEqualTo(last);
                 assertThat(opened.replica(OTHER)).as("%d", lost).isEqualTo(other);
                 RecoveredReplica fresh = opened.replica(GroupId.of("third"));
@@ -285,8 +285,8 @@ class DamagedGroupsTest {
                 new SnapshotMeta(new LogPosition(1, 1), 0, Samples.founding(true).initial(), 1_000);
         store.snapshots().write(GROUP, snapshot, out -> {});
         store.close();
-        rot(Segment.name(1), at + 100);
-        byte[] evidence = disk.bytes(Segment.name(1));
+        rot(FileNames.segment(1), at + 100);
+        byte[] evidence = disk.bytes(FileNames.segment(1));
         LogStore opened = Samples.open(disk, 2);
         assertThat(opened.replica(GROUP).snapshot()).isNull();
         assertThat(disk.list())
@@ -297,9 +297,9 @@ class DamagedGroupsTest {
         opened.append(new ReplicaWrite(OTHER, null, null, 0, new LogPosition(2, 1), List.of()));
         opened.sync();
         assertThat(disk.list())
-                .contains("damaged-" + Segment.name(1))
-                .doesNotContain(Segment.name(1));
-        assertThat(disk.bytes("damaged-" + Segment.name(1))).isEqualTo(evidence);
+                .contains("damaged-" + FileNames.segment(1))
+                .doesNotContain(FileNames.segment(1));
+        assertThat(disk.bytes("damaged-" + FileNames.segment(1))).isEqualTo(evidence);
         opened.close();
         try (LogStore again = Samples.open(disk, 3)) {
             assertThat(again.replica(GROUP).beganAnew()).isNotNull();
@@ -318,8 +318,8 @@ class DamagedGroupsTest {
         store.append(entries(OTHER, entry(2, 1, 10)));
         store.sync();
         store.close();
-        rot(Segment.name(1), at + 122); // of the group nothing but the key is left
-        byte[] evidence = disk.bytes(Segment.name(1));
+        rot(FileNames.segment(1), at + 122); // of the group nothing but the key is left
+        byte[] evidence = disk.bytes(FileNames.segment(1));
         for (long life = 2; life <= 4; life++) { // its checkpoints say so again
             Samples.open(disk, life).close();
         }
@@ -327,9 +327,9 @@ class DamagedGroupsTest {
             assertThat(opened.replica(OTHER).lastIndex()).isEqualTo(1);
             opened.append(new ReplicaWrite(OTHER, null, null, 0, new LogPosition(2, 1), List.of()));
             opened.sync();
-            assertThat(disk.list()).doesNotContain(Segment.name(1));
-            assertThat(disk.list()).contains("damaged-" + Segment.name(1));
-            assertThat(disk.bytes("damaged-" + Segment.name(1))).isEqualTo(evidence);
+            assertThat(disk.list()).doesNotContain(FileNames.segment(1));
+            assertThat(disk.list()).contains("damaged-" + FileNames.segment(1));
+            assertThat(disk.bytes("damaged-" + FileNames.segment(1))).isEqualTo(evidence);
             assertThat(opened.replica(GROUP).beganAnew()).isNotNull();
         }
     }
@@ -338,8 +338,8 @@ class DamagedGroupsTest {
     @Test
     void whatHeldGroupsThatNobodyKnowsIsKeptAside() throws IOException {
         writeBoth().close();
-        rot(Segment.name(1), sizeOfLog() - Blocks.BYTES + 100);
-        byte[] evidence = disk.bytes(Segment.name(1));
+        rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
+        byte[] evidence = disk.bytes(FileNames.segment(1));
         for (long life = 2; life <= 3; life++) {
             Samples.open(disk, life).close();
         }
@@ -350,8 +350,8 @@ class DamagedGroupsTest {
             opened.append(entries(fresh, entry(2, 1, 10)));
             opened.append(new ReplicaWrite(fresh, null, null, 0, new LogPosition(2, 1), List.of()));
             opened.sync();
-            assertThat(disk.list()).doesNotContain(Segment.name(1));
-            assertThat(disk.bytes("damaged-" + Segment.name(1))).isEqualTo(evidence);
+            assertThat(disk.list()).doesNotContain(FileNames.segment(1));
+            assertThat(disk.bytes("damaged-" + FileNames.segment(1))).isEqualTo(evidence);
         }
     }
 
@@ -366,7 +366,7 @@ class DamagedGroupsTest {
             store.append(term(OTHER, 2));
             store.sync();
         }
-        rot(Segment.name(1), sizeOfLog() - Blocks.BYTES + 100);
+        rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
         GroupId fresh = GroupId.of("fresh");
         ReplicaId made;
         try (LogStore opened = Samples.open(disk, 2)) {
@@ -398,7 +398,7 @@ class DamagedGroupsTest {
     @Test
     void groupsThatComeLaterKeepNothingAsideThatWasWrittenBehindTheDamage() throws IOException {
         writeBoth().close();
-        rot(Segment.name(1), sizeOfLog() - Blocks.BYTES + 100);
+        rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
         for (long life = 2; life <= 4; life++) {
             try (LogStore opened = Samples.open(disk, life)) {
                 for (int i = 0; i < 10; i++) {
@@ -416,8 +416,8 @@ class DamagedGroupsTest {
             }
         }
         assertThat(disk.list())
-                .filteredOn(name -> name.startsWith(Segment.KEPT_PREFIX))
-                .contains(Segment.KEPT_PREFIX + Segment.name(1))
+                .filteredOn(name -> name.startsWith(FileNames.QUARANTINE_PREFIX))
+                .contains(FileNames.QUARANTINE_PREFIX + FileNames.segment(1))
                 .hasSizeLessThanOrEqualTo(2);
     }
 
@@ -432,11 +432,11 @@ class DamagedGroupsTest {
             store.sync();
         }
         store.close();
-        rot(Segment.name(1), at + 700); // the first entry
+        rot(FileNames.segment(1), at + 700); // the first entry
         LogStore opened = Samples.open(disk, 2);
         assertThat(opened.replica(GROUP).damaged()).containsExactly(new LogPosition(1, 1));
         long last = 4;
-        while (!disk.list().contains(Segment.name(4))) {
+        while (!disk.list().contains(FileNames.segment(4))) {
             Entry next = entry(1, ++last, 3000);
             all.add(next);
             opened.append(entries(GROUP, next));
@@ -447,7 +447,7 @@ class DamagedGroupsTest {
         opened.append(entries(OTHER, entry(2, 1, 10)));
         opened.append(new ReplicaWrite(OTHER, null, null, 0, new LogPosition(2, 1), List.of()));
         opened.sync();
-        assertThat(disk.list()).as("entries 2 to 4 stand there").contains(Segment.name(1));
+        assertThat(disk.list()).as("entries 2 to 4 stand there").contains(FileNames.segment(1));
         assertThat(log(opened, GROUP)).isEqualTo(all);
         opened.close();
         CrashDisk after = disk.afterCrash(CrashDisk.Survival.nothing());
@@ -459,7 +459,7 @@ class DamagedGroupsTest {
         again.sync();
         again.append(new ReplicaWrite(OTHER, null, null, 0, new LogPosition(2, 1), List.of()));
         again.sync();
-        assertThat(after.list()).doesNotContain(Segment.name(1));
+        assertThat(after.list()).doesNotContain(FileNames.segment(1));
         assertThat(log(again, GROUP)).containsExactly(entry(1, 1, 600));
         again.close();
     }
@@ -474,7 +474,7 @@ class DamagedGroupsTest {
         store.sync();
         RecoveredReplica old = store.replica(GROUP);
         store.close();
-        rot(Segment.name(1), at + 100);
+        rot(FileNames.segment(1), at + 100);
         int crashes = 0;
         for (int point = 1; ; point++) {
             CrashDisk damaged = disk.copy().crashAt(point);
@@ -502,12 +502,12 @@ class DamagedGroupsTest {
         LogStore store = writeBoth();
         store.close();
         long last = sizeOfLog() - Blocks.BYTES;
-        UnreadableDisk failing = new UnreadableDisk(disk, Segment.name(1), last);
+        UnreadableDisk failing = new UnreadableDisk(disk, FileNames.segment(1), last);
         long operations = disk.operations();
         assertThatThrownBy(() -> Samples.open(failing, 2))
                 .hasMessageContaining("STORAGE_FAILED")
-                .hasMessageContaining(Segment.name(1) + " at offset " + last)
-                .hasMessageContaining("doesn't read");
+                .hasMessageContaining(FileNames.segment(1) + " at offset " + last)
+                .hasMessageContaining("cannot be read");
         assertThat(disk.operations()).isEqualTo(operations);
         try (LogStore opened = Samples.open(disk, 3)) {
             assertThat(opened.replica(GROUP).beganAnew()).isNull();
@@ -515,7 +515,7 @@ class DamagedGroupsTest {
     }
 
     private UnreadableDisk withoutFirstPage(long sequence) {
-        return new UnreadableDisk(disk, Segment.name(sequence), 0, UnreadableDisk.PAGE_BYTES);
+        return new UnreadableDisk(disk, FileNames.segment(sequence), 0, UnreadableDisk.PAGE_BYTES);
     }
 
     @Test
@@ -527,8 +527,8 @@ class DamagedGroupsTest {
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.fault().code()).isEqualTo(Fault.Code.STORAGE_FAILED))
-                .hasMessageContaining(Segment.name(1) + " at offset 0")
-                .hasMessageContaining("doesn't read");
+                .hasMessageContaining(FileNames.segment(1) + " at offset 0")
+                .hasMessageContaining("cannot be read");
         assertThat(disk.operations()).isEqualTo(operations);
         try (LogStore opened = Samples.open(disk, 3)) {
             assertThat(opened.replica(GROUP).beganAnew()).isNull();
@@ -539,7 +539,7 @@ class DamagedGroupsTest {
     void aHeaderThatTheDiskDoesNotReadCostsEntriesWhereACheckpointComesBehind() throws IOException {
         LogStore store = writeBoth();
         long last = 0;
-        while (!disk.list().contains(Segment.name(5))) {
+        while (!disk.list().contains(FileNames.segment(5))) {
             store.append(entries(GROUP, entry(1, ++last, 3000)));
             store.sync();
         }
@@ -619,7 +619,7 @@ class DamagedGroupsTest {
     }
 
     private static void damage(CrashDisk disk, Random random) {
-        List<String> segments = disk.list().stream().filter(Segment::isName).toList();
+        List<String> segments = disk.list().stream().filter(FileNames::isSegment).toList();
         for (int i = random.nextInt(3); i >= 0; i--) {
             String file = segments.get(random.nextInt(segments.size()));
             byte[] bytes = disk.bytes(file);

@@ -29,7 +29,7 @@ class DamagedHeaderTest {
                 store.append(entries(GROUP, entry(1, i, 700)));
                 store.sync();
             }
-            assertThat(disk.list()).contains(Segment.name(4)).doesNotContain(Segment.name(5));
+            assertThat(disk.list()).contains(FileNames.segment(4)).doesNotContain(FileNames.segment(5));
             return store.replica(GROUP);
         }
     }
@@ -46,7 +46,7 @@ class DamagedHeaderTest {
     void itCostsNothingWhereverACrashInterruptsTheOpen() throws IOException {
         RecoveredReplica whole = write();
         for (long sequence = 1; sequence <= 3; sequence++) {
-            String name = Segment.name(sequence);
+            String name = FileNames.segment(sequence);
             CrashDisk damaged = disk.copy();
             damaged.flip(name, 3);
             for (int point = 1; ; point++) {
@@ -68,7 +68,7 @@ class DamagedHeaderTest {
     void itCostsNothingWhereTheDiskDoesNotReadIt() throws IOException {
         RecoveredReplica whole = write();
         for (long sequence = 1; sequence <= 3; sequence++) {
-            String name = Segment.name(sequence);
+            String name = FileNames.segment(sequence);
             assertWhole(new UnreadableDisk(disk.copy(), name, 0), whole, name);
         }
     }
@@ -86,7 +86,7 @@ class DamagedHeaderTest {
             store.sync();
             last =
                     disk.list().stream()
-                            .filter(Segment::isName)
+                            .filter(FileNames::isSegment)
                             .max(String::compareTo)
                             .orElseThrow();
             ((SharedLog) store).beginSegment(); // with a checkpoint of more than eight blocks
@@ -111,7 +111,7 @@ class DamagedHeaderTest {
         RecoveredReplica whole = write();
         int begunAnew = 0;
         for (long sequence = 1; sequence <= 3; sequence++) {
-            String name = Segment.name(sequence);
+            String name = FileNames.segment(sequence);
             byte[] bytes = disk.bytes(name);
             bytes[3] ^= 1;
             for (int left = 1; left <= bytes.length / Blocks.BYTES; left++) {

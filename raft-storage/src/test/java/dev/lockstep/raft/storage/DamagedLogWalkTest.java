@@ -67,7 +67,7 @@ class DamagedLogWalkTest {
     void aLogThatBeginsWithItsSecondBatchIsDamaged() throws IOException, Damage {
         log = new HandmadeLog();
         log.number(2).batch(replica(), term(1));
-        assertThat(onlyDamage().what()).isEqualTo("batch 2 can't follow batch 0");
+        assertThat(onlyDamage().what()).isEqualTo("batch 2 cannot follow batch 0");
     }
 
     @Test
@@ -85,7 +85,7 @@ class DamagedLogWalkTest {
         assertThat(walk().unfinished).containsExactly(offset(torn));
         log.segment(2).batch(replica(), term(1), new RecordDraft().checkpointEnd(1, 0));
         StoredDamage damage = onlyDamage();
-        assertThat(damage.file()).isEqualTo(Segment.name(1));
+        assertThat(damage.file()).isEqualTo(FileNames.segment(1));
         assertThat(damage.offset()).isEqualTo(offset(torn + 1));
         assertThat(damage.from()).isEqualTo(offset(torn));
     }
@@ -99,7 +99,7 @@ class DamagedLogWalkTest {
         assertThat(heard.unfinished).isEmpty();
         assertThat(heard.damages)
                 .extracting(StoredDamage::file)
-                .containsExactly(Segment.name(1), Segment.name(3));
+                .containsExactly(FileNames.segment(1), FileNames.segment(3));
     }
 
     @Test

@@ -194,7 +194,7 @@ class EntryIndexTest {
         for (long outside : new long[] {10, 13}) {
             assertThatThrownBy(() -> index.select(outside, NO_BOUND))
                     .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessage("index " + outside + " isn't in the log, which holds 11 to 12");
+                    .hasMessage("index " + outside + " is not in the log, which holds 11 to 12");
         }
     }
 }

@@ -45,8 +45,8 @@ class EntryReaderTest {
         ByteBuffer content = blocks.first(fileBlocks);
         byte[] bytes = new byte[content.remaining()];
         content.get(bytes);
-        disk.put(Segment.name(1), bytes);
-        Disk.File file = disk.open(Segment.name(1));
+        disk.put(FileNames.segment(1), bytes);
+        Disk.File file = disk.open(FileNames.segment(1));
         DelegatingDisk.File counting =
                 new DelegatingDisk.File() {
                     @Override
@@ -129,6 +129,6 @@ class EntryReaderTest {
     void whereTheFileEndsIsTold() {
         put(3 * Blocks.DATA_BYTES, 5000);
         fileBlocks = 5;
-        assertThatThrownBy(this::read).hasMessageContaining("it ends within block 5");
+        assertThatThrownBy(this::read).hasMessageContaining("the file ends within block 5");
     }
 }

@@ -151,7 +151,7 @@ class FullDiskOpeningTest {
                 return;
             } catch (StorageException e) {
                 assertThat(e.fault().code()).isEqualTo(Fault.Code.DISK_FULL);
-                assertThat(e).hasMessageContaining("Make room");
+                assertThat(e).hasMessageContaining("Free disk space");
             }
             filling.fullAt(Long.MAX_VALUE);
             try (LogStore store = Samples.open(filling, 2)) {

@@ -91,7 +91,7 @@ class FullDiskTest {
         large.replica(GROUP);
         large.append(Samples.term(GROUP, 1));
         disk.room(CrashDisk.Room.FOR_NO_MORE);
-        while (!isWrittenTo(Segment.name(2))) {
+        while (!isWrittenTo(FileNames.segment(2))) {
             append(large);
         }
         large.close();
@@ -119,7 +119,7 @@ class FullDiskTest {
             store.append(vote(term));
             store.sync();
         }
-        assertThat(isWrittenTo(Segment.name(2))).isTrue();
+        assertThat(isWrittenTo(FileNames.segment(2))).isTrue();
         store.lookForRoom();
         assertThat(store.diskFull()).as("for entries").isNotNull();
         store.close();

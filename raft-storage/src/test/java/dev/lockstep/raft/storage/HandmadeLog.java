@@ -42,7 +42,7 @@ final class HandmadeLog {
         header.putInto(blank);
         byte[] bytes = new byte[BLOCKS * Blocks.BYTES];
         blank.first(BLOCKS).get(bytes);
-        String name = Segment.name(sequence);
+        String name = FileNames.segment(sequence);
         disk.put(name, bytes);
         segment = new Segment(header, disk.open(name));
         next = 1;
@@ -104,9 +104,9 @@ final class HandmadeLog {
     }
 
     private HandmadeLog fill(long sequence, int block, byte with) {
-        byte[] bytes = disk.bytes(Segment.name(sequence));
+        byte[] bytes = disk.bytes(FileNames.segment(sequence));
         Arrays.fill(bytes, block * Blocks.BYTES, (block + 1) * Blocks.BYTES, with);
-        disk.put(Segment.name(sequence), bytes);
+        disk.put(FileNames.segment(sequence), bytes);
         return this;
     }
 

@@ -54,7 +54,7 @@ class KilledOnAFullDiskTest {
         } catch (DiskFullException e) {
             assertThat(acknowledged).isGreaterThanOrEqualTo(before);
         } catch (IOException e) {
-            assertThat(e).as("kill at %d", point).hasMessageContaining("Make room");
+            assertThat(e).as("kill at %d", point).hasMessageContaining("Free disk space");
         }
         CrashDisk.Survival chosen =
                 survival == 0

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 
 class LogWalkTest {
     private static final GroupId OTHER = GroupId.of("other");
-    private static final String FIRST = Segment.name(1);
+    private static final String FIRST = FileNames.segment(1);
 
     private final CrashDisk disk = new CrashDisk();
     private HostIdentity host;
@@ -151,15 +151,15 @@ class LogWalkTest {
         Heard before = Heard.of(disk, host.incarnation());
         assertThat(before.damages).isEmpty();
         assertThat(before.records).anyMatch(record -> record.kind().equals("CHECKPOINT_END"));
-        disk.delete(Segment.name(2));
+        disk.delete(FileNames.segment(2));
         Heard heard = Heard.of(disk, host.incarnation());
         assertThat(heard.damages).hasSize(1);
-        assertThat(heard.damages.get(0).file()).isEqualTo(Segment.name(2));
+        assertThat(heard.damages.get(0).file()).isEqualTo(FileNames.segment(2));
     }
 
     @Test
     void aStrayFileWithTheNameOfAFarSegmentIsToldOnce() throws IOException {
-        String stray = Segment.name(0xffff_ffffL);
+        String stray = FileNames.segment(0xffff_ffffL);
         disk.put(stray, new byte[3]);
         Heard heard = Heard.of(disk, host.incarnation());
         assertThat(heard.damages).extracting(StoredDamage::file).containsExactly(stray);
@@ -193,6 +193,6 @@ class LogWalkTest {
                                         Map.of(),
                                         new TreeSet<>()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("isn't new");
+                .hasMessageContaining("is not new");
     }
 }

@@ -45,13 +45,13 @@ class LoggedDamageTest {
     }
 
     private void rotTheLastBlock() {
-        byte[] bytes = disk.bytes(Segment.name(1));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
         int end = bytes.length;
         while (bytes[end - 1] == 0) {
             end--;
         }
         bytes[(end - 1) / Blocks.BYTES * Blocks.BYTES + 100] ^= 0x20;
-        disk.put(Segment.name(1), bytes);
+        disk.put(FileNames.segment(1), bytes);
     }
 
     @Test
@@ -81,7 +81,7 @@ class LoggedDamageTest {
                         });
         assertThat(lines).hasSize(1);
         assertThat(lines.get(0))
-                .contains("10 of this host's groups", "g0", "7 more", Segment.name(1));
+                .contains("10 of this host's groups", "g0", "7 more", FileNames.segment(1));
     }
 
     @Test
@@ -89,11 +89,11 @@ class LoggedDamageTest {
         try (LogStore store = Samples.open(disk, 1)) {
             store.replica(GROUP);
         }
-        disk.flip(Segment.name(1), 3);
+        disk.flip(FileNames.segment(1), 3);
         assertThat(loggedBy(Recovery.class, () -> Samples.open(disk, 2).close()))
                 .singleElement()
                 .asString()
-                .contains(Segment.name(1), "header", "Nothing is lost");
+                .contains(FileNames.segment(1), "header", "Nothing is lost");
     }
 
     @Test
@@ -110,7 +110,7 @@ class LoggedDamageTest {
                 new SnapshotFiles(disk, new SnapshotRoom(disk, Samples.SMALL_SEGMENT, () -> false));
         List<String> lines =
                 loggedBy(
-                        SnapshotFiles.class,
+                        SnapshotRecovery.class,
                         () -> assertThat(again.recover(GROUP, LogPosition.ZERO)).isNull());
         assertThat(lines).hasSize(1);
         assertThat(lines.get(0)).contains("'" + GROUP + "'");

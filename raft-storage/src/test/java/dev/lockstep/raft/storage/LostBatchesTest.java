@@ -98,7 +98,7 @@ class LostBatchesTest {
             assertThat(found.beganAnew()).isNull();
             assertThat(found.damaged()).containsExactly(new LogPosition(1, 1));
             assertThat(found.damage().message())
-                    .contains(Segment.name(1) + " at offset " + block * Blocks.BYTES);
+                    .contains(FileNames.segment(1) + " at offset " + block * Blocks.BYTES);
             assertWhole(store, OTHER);
             assertThat(store.read(OTHER, 1, 100)).containsExactly(entry(1, 1, 10));
             assertWhole(store, NEVER_SEEN);
@@ -272,7 +272,7 @@ class LostBatchesTest {
         }
         assertThat(Heard.of(log.disk(), log.host()).entry(GROUP, 1).file())
                 .as("nothing is written behind what is damaged")
-                .isEqualTo(Segment.name(2));
+                .isEqualTo(FileNames.segment(2));
         try (LogStore store = open(3)) {
             assertThat(store.replica(GROUP).id()).isEqualTo(begun.id());
             assertThat(store.replica(GROUP).lastIndex()).isEqualTo(1);
@@ -284,12 +284,12 @@ class LostBatchesTest {
             throws IOException, Damage {
         int vote = log.batch(term(GROUP, 5));
         log.batch(append(OTHER, 1, 10));
-        byte[] whole = log.disk().bytes(Segment.name(1));
+        byte[] whole = log.disk().bytes(FileNames.segment(1));
         log.rot(1, vote);
         try (LogStore store = open(2)) {
             assertBegunAnew(store, GROUP);
         }
-        log.disk().put(Segment.name(1), whole); // it was the reading that failed
+        log.disk().put(FileNames.segment(1), whole); // it was the reading that failed
         log.rot(2, 1); // the new beginning
         try (LogStore store = open(3)) {
             assertBegunAnew(store, GROUP);
@@ -303,7 +303,7 @@ class LostBatchesTest {
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.fault().code()).isEqualTo(Fault.Code.LOG_CORRUPT))
-                .hasMessageContaining(Segment.name(1) + " at offset " + block * Blocks.BYTES)
+                .hasMessageContaining(FileNames.segment(1) + " at offset " + block * Blocks.BYTES)
                 .hasMessageContaining(why);
         assertThat(log.disk().operations()).as("changes").isEqualTo(operations);
     }
@@ -312,7 +312,7 @@ class LostBatchesTest {
     void aLogThatBeginsWithItsSecondBatchIsRefused() throws IOException, Damage {
         log = new HandmadeLog();
         log.number(2).batch(replica(GROUP), term(GROUP, 1));
-        assertRefused("batch 1 should be here", 1);
+        assertRefused("expected batch 1 after", 1);
     }
 
     @Test
@@ -323,22 +323,22 @@ class LostBatchesTest {
         int second = BatchHead.BYTES + RecordDraft.ENTRY_OVERHEAD_BYTES + 10;
         log.change(at, second + RecordDraft.ENTRY_OVERHEAD_BYTES);
         assertRefused("record 2 fails its checksum", at);
-        log.disk().put(Segment.name(1), whole.bytes(Segment.name(1)));
+        log.disk().put(FileNames.segment(1), whole.bytes(FileNames.segment(1)));
         log.change(at, second + RecordHead.BYTES - 1); // its index
-        assertRefused("record 2 isn't what the batch's directory says", at);
-        log.disk().put(Segment.name(1), whole.bytes(Segment.name(1)));
+        assertRefused("record 2 differs from the batch's directory", at);
+        log.disk().put(FileNames.segment(1), whole.bytes(FileNames.segment(1)));
         log.change(at, Blocks.DATA_BYTES - BatchHead.FOOT_BYTES - 1); // the directory
-        assertRefused("the batch's foot", at);
+        assertRefused("the batch footer", at);
     }
 
     @Test
     void whatClaimsMoreBlocksThanTheSegmentHasIsNoBatchAndIsCut() throws IOException {
-        byte[] before = log.disk().bytes(Segment.name(1));
+        byte[] before = log.disk().bytes(FileNames.segment(1));
         log.emptyBlock(1000, true);
         try (LogStore store = open(2)) {
             assertWhole(store, GROUP);
         }
-        assertThat(log.disk().bytes(Segment.name(1))).isEqualTo(before);
+        assertThat(log.disk().bytes(FileNames.segment(1))).isEqualTo(before);
     }
 
     @Test
@@ -360,7 +360,7 @@ class LostBatchesTest {
             assertBegunAnew(store, GROUP);
             assertBegunAnew(store, OTHER);
             assertBegunAnew(store, NEVER_SEEN);
-            assertThat(store.replica(OTHER).beganAnew().message()).startsWith(Segment.name(2));
+            assertThat(store.replica(OTHER).beganAnew().message()).startsWith(FileNames.segment(2));
         }
     }
 
@@ -375,7 +375,7 @@ class LostBatchesTest {
         }
         Heard heard = Heard.of(log.disk(), log.host());
         assertThat(heard.damages).isEmpty();
-        assertThat(heard.entry(OTHER, 1).file()).isEqualTo(Segment.name(1));
+        assertThat(heard.entry(OTHER, 1).file()).isEqualTo(FileNames.segment(1));
         try (LogStore store = open(3)) {
             assertThat(store.read(OTHER, 1, 100)).containsExactly(entry(1, 1, 10));
         }
@@ -432,7 +432,7 @@ class LostBatchesTest {
 
     /** A log of one segment, whose first batch says all that those before it said. */
     private void writeOnlyTheSecondSegment() throws IOException, Damage {
-        log.disk().delete(Segment.name(1));
+        log.disk().delete(FileNames.segment(1));
         log.segment(2);
         int first =
                 log.batch(
@@ -454,7 +454,7 @@ class LostBatchesTest {
             CrashDisk whole = log.disk().copy();
             log.rot(2, block);
             assertKnownByName(block);
-            log.disk().put(Segment.name(2), whole.bytes(Segment.name(2)));
+            log.disk().put(FileNames.segment(2), whole.bytes(FileNames.segment(2)));
         }
     }
 
@@ -487,7 +487,7 @@ class LostBatchesTest {
         try (LogStore store = open(2)) {
             assertBegunAnew(store, NEVER_SEEN);
         }
-        log.disk().put(Segment.name(2), atEnd.bytes(Segment.name(2)));
+        log.disk().put(FileNames.segment(2), atEnd.bytes(FileNames.segment(2)));
         log.rot(2, second);
         log.rot(2, 1);
         try (LogStore store = open(2)) {

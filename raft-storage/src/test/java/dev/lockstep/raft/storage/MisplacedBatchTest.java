@@ -18,10 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What an inspection says of batches whose blocks are whole, and that can't stand where they do.
+ * What an inspection says of batches whose blocks are whole, and that cannot stand where they do.
  */
 class MisplacedBatchTest {
-    private static final String FIRST = Segment.name(1);
+    private static final String FIRST = FileNames.segment(1);
 
     private final CrashDisk disk = new CrashDisk();
     private Heard heard = new Heard();
@@ -140,7 +140,7 @@ class MisplacedBatchTest {
     void aBatchThatComesAgainIsDamage() throws IOException, Damage {
         walkWith(next - 1, directory(2), segment);
         assertThat(told().what())
-                .isEqualTo("batch " + (next - 1) + " can't follow batch " + (next - 1));
+                .isEqualTo("batch " + (next - 1) + " cannot follow batch " + (next - 1));
         assertThat(isRead(3)).isFalse();
     }
 
@@ -148,7 +148,7 @@ class MisplacedBatchTest {
     void aBatchThatRepeatsAnotherDirectoryIsDamage() throws IOException, Damage {
         walkWith(next, directory(2), segment);
         assertThat(told().what())
-                .isEqualTo("the batch repeats another directory than that before it");
+                .isEqualTo("the batch's echo differs from the previous batch's directory");
         assertThat(isRead(3)).isFalse();
     }
 
@@ -160,7 +160,7 @@ class MisplacedBatchTest {
                         new SegmentHeader(2, header.generation(), header.blocks(), host),
                         segment.file());
         walkWith(next, directory(2), other);
-        assertThat(told().what()).startsWith("this batch was written for another place");
+        assertThat(told().what()).endsWith("was written for another location");
         assertThat(isRead(3)).isFalse();
     }
 
@@ -187,7 +187,7 @@ class MisplacedBatchTest {
     @Test
     void aRecordThatIsNotTheListedOneIsDamage() throws IOException {
         changeRecord(RecordHead.BYTES - 1);
-        assertThat(told().what()).startsWith("record 1 is ").contains(", listed is ");
+        assertThat(told().what()).startsWith("record 1 is ").contains(", but the directory lists ");
         assertThat(told().lost()).isEmpty();
         assertThat(isRead(1)).isFalse();
     }
@@ -201,7 +201,7 @@ class MisplacedBatchTest {
                 .contains(FIRST)
                 .doesNotHaveDuplicates();
         assertThat(heard.damages)
-                .allMatch(damage -> damage.what().startsWith("it can't be used as a segment: "));
+                .allMatch(damage -> damage.what().startsWith("it cannot be used as a segment: "));
         assertThat(heard.records).isEmpty();
     }
 
@@ -225,7 +225,7 @@ class MisplacedBatchTest {
         assertThat(heard.damages.get(0).code()).isEqualTo(Fault.Code.LOG_CORRUPT);
         assertThat(heard.damages.get(0).what())
                 .isEqualTo(
-                        "its header is damaged, so nobody knows which of its blocks are of its present use");
+                        "its header is corrupt, so current blocks cannot be distinguished" + " from stale ones");
         assertThat(heard.records).isEmpty();
     }
 
@@ -236,11 +236,11 @@ class MisplacedBatchTest {
         header.putInto(blank);
         byte[] content = new byte[bytes.length];
         blank.first(segment.blocks()).get(content);
-        walk(disk.copy().remove(FIRST).put(Segment.name(2), content));
+        walk(disk.copy().remove(FIRST).put(FileNames.segment(2), content));
         assertThat(heard.damages).hasSize(1);
         assertThat(heard.damages.get(0).code()).isEqualTo(Fault.Code.LOG_GAP);
         assertThat(heard.damages.get(0).file()).isEqualTo(FIRST);
         assertThat(heard.damages.get(0).what())
-                .startsWith("it is missing, while " + Segment.name(2));
+                .startsWith("it is missing, but " + FileNames.segment(2));
     }
 }

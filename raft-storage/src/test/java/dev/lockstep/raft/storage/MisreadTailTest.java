@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * one, which finds more than that one did.
  */
 class MisreadTailTest {
-    private static final String FIRST = Segment.name(1);
+    private static final String FIRST = FileNames.segment(1);
     private static final GroupId OTHER = GroupId.of("other");
     private static final GroupId LATE = GroupId.of("late");
 
@@ -162,7 +162,7 @@ class MisreadTailTest {
             store.append(entries(GROUP, entry(2, 4, 500)));
             store.append(term(GROUP, 5));
             store.sync();
-            while (!disk.list().contains(Segment.name(3))) {
+            while (!disk.list().contains(FileNames.segment(3))) {
                 store.append(term(OTHER, store.written(OTHER).hardState().term() + 1));
                 store.sync();
             }
@@ -177,7 +177,7 @@ class MisreadTailTest {
             assertThat(found.lastIndex()).isEqualTo(4);
             assertThat(found.damaged()).containsExactly(new LogPosition(2, 4));
             assertThat(found.damage().message())
-                    .contains(Segment.name(2) + " at offset " + Blocks.BYTES + " ");
+                    .contains(FileNames.segment(2) + " at offset " + Blocks.BYTES + " ");
         }
     }
 

@@ -32,7 +32,7 @@ class OpenFilesTest {
         try (LogStore store = Samples.open(disk, 2)) {
             assertThat(store.replica(GROUP).beganAnew()).isNull();
             assertThat(disk.openFiles())
-                    .containsExactlyInAnyOrder(Segment.name(1), Segment.name(2));
+                    .containsExactlyInAnyOrder(FileNames.segment(1), FileNames.segment(2));
         }
         assertThat(disk.openFiles()).isEmpty();
     }
@@ -42,7 +42,7 @@ class OpenFilesTest {
         log.segment(3, new UUID(1, 2));
         assertThatThrownBy(() -> Samples.open(disk, 2))
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining(Segment.name(3));
+                .hasMessageContaining(FileNames.segment(3));
         assertThat(disk.openFiles()).isEmpty();
     }
 
@@ -53,7 +53,7 @@ class OpenFilesTest {
         Heard heard = Heard.of(disk, log.host());
         assertThat(heard.damages)
                 .extracting(StoredDamage::file)
-                .containsExactly(Segment.name(2), Segment.name(4));
+                .containsExactly(FileNames.segment(2), FileNames.segment(4));
         assertThat(disk.openFiles()).isEmpty();
     }
 

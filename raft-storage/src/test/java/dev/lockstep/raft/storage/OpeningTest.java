@@ -100,7 +100,7 @@ class OpeningTest {
     }
 
     private int endOfLog() {
-        byte[] log = disk.bytes(Segment.name(1));
+        byte[] log = disk.bytes(FileNames.segment(1));
         int end = log.length;
         while (log[end - 1] == 0) {
             end--;
@@ -136,7 +136,7 @@ class OpeningTest {
             store.append(term(GroupId.of("g0"), 1));
             store.sync();
         }
-        disk.flip(Segment.name(1), vote + 100); // so the group begins anew, in a segment of its own
+        disk.flip(FileNames.segment(1), vote + 100); // so the group begins anew, in a segment of its own
 
         Thread opening = Thread.currentThread();
         List<Thread> makers = new CopyOnWriteArrayList<>();
@@ -221,12 +221,12 @@ class OpeningTest {
     @Test
     void missingSegmentIsNamed() throws IOException {
         fillThreeSegments();
-        assertThat(disk.list()).contains(Segment.name(4));
+        assertThat(disk.list()).contains(FileNames.segment(4));
         for (int missing = 1; missing <= 4; missing++) {
-            assertGap(disk.copy().remove(Segment.name(missing)), missing);
+            assertGap(disk.copy().remove(FileNames.segment(missing)), missing);
         }
         // The last of all: what it held is told nowhere else.
-        try (LogStore store = Samples.open(disk.copy().remove(Segment.name(4)), 3)) {
+        try (LogStore store = Samples.open(disk.copy().remove(FileNames.segment(4)), 3)) {
             assertThat(store.replica(GROUP).beganAnew()).isNotNull();
         }
     }
@@ -237,7 +237,7 @@ class OpeningTest {
             Fault fault = found.beganAnew() == null ? found.damage() : found.beganAnew();
             assertThat(fault).as("segment %d", segment).isNotNull();
             assertThat(fault.code()).isEqualTo(Fault.Code.LOG_GAP);
-            assertThat(fault.message()).contains(Segment.name(segment));
+            assertThat(fault.message()).contains(FileNames.segment(segment));
             assertThat(found.beganAnew() == null)
                     .as("the checkpoint behind it tells the rest")
                     .isEqualTo(segment < 4);
@@ -248,7 +248,7 @@ class OpeningTest {
     void aStrayFileWithTheNameOfAFarSegmentIsRefusedByNameAndNothingIsLost() throws IOException {
         fillThreeSegments();
         for (long far : new long[] {0, 0xffff_ffffL, 1L << 62, Long.MAX_VALUE, 1L << 63, -1}) {
-            String stray = Segment.name(far);
+            String stray = FileNames.segment(far);
             disk.put(stray, new byte[3]);
             assertRefused(Fault.Code.LOG_GAP, stray, this::open);
             disk.remove(stray);
@@ -262,23 +262,23 @@ class OpeningTest {
     @Test
     void lostLogIsNotTakenForANewOne() throws IOException {
         open().close();
-        disk.list().stream().filter(Segment::isName).forEach(disk::remove);
-        assertRefused(Fault.Code.LOG_GAP, Segment.name(1), this::open);
+        disk.list().stream().filter(FileNames::isSegment).forEach(disk::remove);
+        assertRefused(Fault.Code.LOG_GAP, FileNames.segment(1), this::open);
     }
 
     @Test
     void segmentsWithoutAnIdentityAreRefused() throws IOException {
         open().close();
-        disk.remove(IdentityFile.NAME);
-        assertRefused(Fault.Code.LOG_GAP, IdentityFile.NAME, this::open);
+        disk.remove(FileNames.IDENTITY);
+        assertRefused(Fault.Code.LOG_GAP, FileNames.IDENTITY, this::open);
     }
 
     @Test
     void shortenedSegmentIsNamed() throws IOException {
         fillThreeSegments();
-        byte[] bytes = disk.bytes(Segment.name(2));
+        byte[] bytes = disk.bytes(FileNames.segment(2));
         for (int length : new int[] {0, 100, 512, 5000, bytes.length - 1}) {
-            CrashDisk damaged = disk.copy().put(Segment.name(2), Arrays.copyOf(bytes, length));
+            CrashDisk damaged = disk.copy().put(FileNames.segment(2), Arrays.copyOf(bytes, length));
             if (length == bytes.length - 1) { // nothing was ever written there
                 try (LogStore store = Samples.open(damaged, 3)) {
                     assertThat(store.replica(GROUP).lastIndex()).isEqualTo(4);
@@ -294,32 +294,32 @@ class OpeningTest {
         fillThreeSegments();
         CrashDisk other = new CrashDisk();
         Samples.open(other, 77).close();
-        disk.put(Segment.name(1), other.bytes(Segment.name(1)));
-        assertRefused(Fault.Code.LOG_CORRUPT, Segment.name(1), this::open);
+        disk.put(FileNames.segment(1), other.bytes(FileNames.segment(1)));
+        assertRefused(Fault.Code.LOG_CORRUPT, FileNames.segment(1), this::open);
     }
 
     @Test
     void segmentsInTheWrongOrderAreRefused() throws IOException {
         fillThreeSegments();
-        byte[] first = disk.bytes(Segment.name(1));
-        disk.put(Segment.name(1), disk.bytes(Segment.name(2))).put(Segment.name(2), first);
-        assertRefused(Fault.Code.LOG_CORRUPT, Segment.name(1), this::open);
+        byte[] first = disk.bytes(FileNames.segment(1));
+        disk.put(FileNames.segment(1), disk.bytes(FileNames.segment(2))).put(FileNames.segment(2), first);
+        assertRefused(Fault.Code.LOG_CORRUPT, FileNames.segment(1), this::open);
     }
 
     @Test
     void everyDamagedByteOfTheIdentityIsRefused() throws IOException {
         open().close();
-        byte[] bytes = disk.bytes(IdentityFile.NAME);
+        byte[] bytes = disk.bytes(FileNames.IDENTITY);
         for (int at = 0; at < bytes.length; at++) {
             for (int bit = 0; bit < 8; bit++) {
                 byte[] damaged = bytes.clone();
                 damaged[at] ^= (byte) (1 << bit);
-                disk.put(IdentityFile.NAME, damaged);
+                disk.put(FileNames.IDENTITY, damaged);
                 assertRefused(Fault.Code.LOG_CORRUPT, "identity at offset ", this::open);
             }
         }
         for (int length = 0; length < bytes.length; length++) {
-            disk.put(IdentityFile.NAME, Arrays.copyOf(bytes, length));
+            disk.put(FileNames.IDENTITY, Arrays.copyOf(bytes, length));
             assertRefused(Fault.Code.LOG_CORRUPT, "identity at offset ", this::open);
         }
     }
@@ -327,15 +327,15 @@ class OpeningTest {
     @Test
     void fileOfALaterFormatVersionIsRefusedAsThat() throws IOException {
         open().close();
-        byte[] identity = disk.bytes(IdentityFile.NAME);
-        disk.put(IdentityFile.NAME, with(identity, 8, 2, 16, 0));
+        byte[] identity = disk.bytes(FileNames.IDENTITY);
+        disk.put(FileNames.IDENTITY, with(identity, 8, 2, 16, 0));
         assertRefused(Fault.Code.INCOMPATIBLE_VERSION, "version 2", this::open);
-        disk.put(IdentityFile.NAME, identity);
-        byte[] segment = disk.bytes(Segment.name(1));
+        disk.put(FileNames.IDENTITY, identity);
+        byte[] segment = disk.bytes(FileNames.segment(1));
         byte[] block = Arrays.copyOf(segment, Blocks.BYTES);
         byte[] later = with(block, Blocks.HEAD_BYTES + 8, 2, 8, 0);
         System.arraycopy(later, 0, segment, 0, later.length);
-        disk.put(Segment.name(1), segment);
+        disk.put(FileNames.segment(1), segment);
         assertRefused(Fault.Code.INCOMPATIBLE_VERSION, "version 2", this::open);
     }
 
@@ -348,20 +348,20 @@ class OpeningTest {
         fillThreeSegments();
         IdentityFile.write(
                 disk, new HostIdentity(first.cluster(), first.node(), first.incarnation(), 0, 0));
-        assertRefused(Fault.Code.LOG_CORRUPT, IdentityFile.NAME, this::open);
+        assertRefused(Fault.Code.LOG_CORRUPT, FileNames.IDENTITY, this::open);
     }
 
     @Test
     void leftoversOfACrashAreRemoved() throws IOException {
         disk.put(SegmentMaker.ASIDE, new byte[700])
-                .put(IdentityFile.NAME + WholeFile.ASIDE, new byte[3]);
+                .put(FileNames.IDENTITY + WholeFile.ASIDE, new byte[3]);
         open().close();
         disk.put(SnapshotName.taken(Samples.GROUP), new byte[40])
                 .put(SnapshotName.fetched(Samples.GROUP), new byte[40])
                 .put(SegmentMaker.ASIDE, new byte[700])
-                .put(IdentityFile.NAME + WholeFile.ASIDE, new byte[3]);
+                .put(FileNames.IDENTITY + WholeFile.ASIDE, new byte[3]);
         open().close();
-        assertThat(disk.list()).containsExactly("identity", Segment.name(1), Segment.name(2));
+        assertThat(disk.list()).containsExactly("identity", FileNames.segment(1), FileNames.segment(2));
     }
 
     @Test

@@ -206,7 +206,7 @@ class PeersTest {
         PeerMemory memory = new PeerMemory(new Exhausted(disk), PeerTable.EMPTY, Runnable::run);
         for (int i = 0; i < 2; i++) {
             Fault fault = verdict(memory, start(FIRST, 5));
-            assertThat(fault.message()).contains("Java heap space", "tried again");
+            assertThat(fault.message()).contains("Java heap space", "is retried");
         }
         memory.close();
     }
@@ -391,7 +391,7 @@ class PeersTest {
                         e ->
                                 assertThat(e.fault().code())
                                         .isEqualTo(Fault.Code.INCOMPATIBLE_VERSION))
-                .hasMessageContaining("peers in simulated disk is of format version 2");
+                .hasMessageContaining("peers in simulated disk has format version 2");
     }
 
     @Test

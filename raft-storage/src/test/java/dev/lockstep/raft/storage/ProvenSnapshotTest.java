@@ -105,7 +105,7 @@ class ProvenSnapshotTest {
         try (Disk.File cached = FileSystemDisk.in(directory).openToProve("snapshot")) {
             assertThat(cached.read(ByteBuffer.allocate(9), 0)).isEqualTo(9);
         }
-        Path identity = Files.write(directory.resolve(IdentityFile.NAME), new byte[100]);
+        Path identity = Files.write(directory.resolve(FileNames.IDENTITY), new byte[100]);
         try (UncachedFile file = UncachedFile.open(identity, false)) {
             assumeTrue(file != null, "this file system has no direct reads");
         }
@@ -113,7 +113,7 @@ class ProvenSnapshotTest {
         assertThatThrownBy(() -> disk.openToProve("snapshot"))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("snapshot");
-        disk.openToProve(IdentityFile.NAME).close();
+        disk.openToProve(FileNames.IDENTITY).close();
     }
 
     @Test

@@ -167,7 +167,7 @@ class RebuildingTest {
         tellTwoEntries();
         assertThatThrownBy(() -> lose(new RecordDraft().entry(KEY, entry(1, 4, 20))))
                 .isInstanceOf(Damage.class)
-                .hasMessageContaining("can't follow");
+                .hasMessageContaining("cannot follow");
     }
 
     @Test
@@ -322,7 +322,7 @@ class RebuildingTest {
         appended(1, 1);
         assertThatThrownBy(() -> tell(replicaRecord(writer)))
                 .isInstanceOf(Damage.class)
-                .hasMessageContaining("read before was");
+                .hasMessageContaining("but earlier records give");
     }
 
     @Test
@@ -436,7 +436,7 @@ class RebuildingTest {
         lose(replicaRecord(Samples.replicaLog(GROUP, 2)));
         tell(checkpointEnd(1, RecordDraft.AFTER_DAMAGE));
         assertThat(fatal()).isNotNull();
-        assertThat(fatal().what()).contains(Segment.name(2)).contains("after an earlier damage");
+        assertThat(fatal().what()).contains(FileNames.segment(2)).contains("after earlier corruption");
     }
 
     @Test

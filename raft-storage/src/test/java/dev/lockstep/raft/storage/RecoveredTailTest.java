@@ -53,7 +53,7 @@ class RecoveredTailTest {
             store.append(Samples.entries(Samples.GROUP, Samples.entry(1, 1, 4000)));
             store.sync();
         }
-        byte[] torn = whole.bytes(Segment.name(1));
+        byte[] torn = whole.bytes(FileNames.segment(1));
         int end = torn.length;
         while (torn[end - 1] == 0) {
             end--;
@@ -61,7 +61,7 @@ class RecoveredTailTest {
         Arrays.fill(torn, (end - 1) / Blocks.BYTES * Blocks.BYTES, end, (byte) 0);
         boolean fails = true;
         for (int which = 1; fails; which++) {
-            CrashDisk disk = whole.copy().put(Segment.name(1), torn);
+            CrashDisk disk = whole.copy().put(FileNames.segment(1), torn);
             disk.failAt(disk.operations() + which);
             try {
                 Samples.open(disk, 2).close();
@@ -157,9 +157,9 @@ class RecoveredTailTest {
             store.sync();
         }
         assertThat(blocksWritten(disk)).isGreaterThan(until);
-        byte[] torn = disk.bytes(Segment.name(1));
+        byte[] torn = disk.bytes(FileNames.segment(1));
         Arrays.fill(torn, until * Blocks.BYTES, torn.length, (byte) 0);
-        return disk.copy().put(Segment.name(1), torn);
+        return disk.copy().put(FileNames.segment(1), torn);
     }
 
     private static boolean failsToOpen(CrashDisk disk, int change) {
@@ -176,7 +176,7 @@ class RecoveredTailTest {
     }
 
     private static int blocksWritten(CrashDisk disk) {
-        byte[] bytes = disk.bytes(Segment.name(1));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
         int end = bytes.length;
         while (bytes[end - 1] == 0) {
             end--;
@@ -197,14 +197,14 @@ class RecoveredTailTest {
         for (long sequence = 1; sequence <= 2; sequence++) {
             for (int page = 1; page < Samples.SMALL_SEGMENT / UnreadableDisk.PAGE_BYTES; page++) {
                 long offset = (long) page * UnreadableDisk.PAGE_BYTES;
-                String name = Segment.name(sequence);
+                String name = FileNames.segment(sequence);
                 CrashDisk copy = disk.copy();
                 Disk bad = new UnreadableDisk(copy, name, offset, UnreadableDisk.PAGE_BYTES);
                 try (LogStore store = Samples.open(bad, 2)) {
                     assertThat(store.replica(Samples.GROUP).beganAnew()).isNull();
                     appendOverTwoSegments(store);
                 }
-                assertThat(copy.list()).contains(Segment.name(3));
+                assertThat(copy.list()).contains(FileNames.segment(3));
             }
         }
     }
@@ -227,7 +227,7 @@ class RecoveredTailTest {
         store.append(Samples.entries(Samples.GROUP, Samples.entry(1, 1, 900)));
         store.sync();
         store.close();
-        byte[] whole = disk.bytes(Segment.name(1));
+        byte[] whole = disk.bytes(FileNames.segment(1));
         int offset = whole.length - 1;
         while (whole[offset] == 0) {
             offset--;
@@ -246,10 +246,10 @@ class RecoveredTailTest {
                     int block = fails && nth > 1 ? 2 : offset / Blocks.BYTES;
                     assertThat(e)
                             .hasMessageContaining(
-                                    Segment.name(1) + " at offset " + block * Blocks.BYTES + " ");
+                                    FileNames.segment(1) + " at offset " + block * Blocks.BYTES + " ");
                     outcomes.add("refused");
                 }
-                assertThat(copy.bytes(Segment.name(1))).as("read %d", nth).isEqualTo(whole);
+                assertThat(copy.bytes(FileNames.segment(1))).as("read %d", nth).isEqualTo(whole);
             }
             assertThat(outcomes)
                     .containsExactly(fails ? "refused" : "began anew", "refused", "opened");
@@ -267,7 +267,7 @@ class RecoveredTailTest {
             store.append(Samples.entries(Samples.GROUP, large));
             store.sync();
         }
-        String name = Segment.name(2); // the entry needs a segment of its own
+        String name = FileNames.segment(2); // the entry needs a segment of its own
         byte[] whole = disk.bytes(name);
         assertThat(whole).hasSizeGreaterThan(5 << 20);
         for (boolean torn : new boolean[] {false, true}) {
@@ -311,7 +311,7 @@ class RecoveredTailTest {
         @Override
         public Disk.File open(String name) throws IOException {
             Disk.File file = disk.open(name);
-            return name.equals(Segment.name(1)) ? new MisreadFile(file) : file;
+            return name.equals(FileNames.segment(1)) ? new MisreadFile(file) : file;
         }
 
         private final class MisreadFile implements DelegatingDisk.File {

@@ -57,7 +57,7 @@ class RecyclingTest {
     static int oldBlocks(CrashDisk disk) {
         int old = 0;
         for (String name : disk.list()) {
-            if (Segment.isName(name)) {
+            if (FileNames.isSegment(name)) {
                 Blocks blocks = new Blocks(ByteBuffer.wrap(disk.bytes(name)));
                 for (int i = 1; i < blocks.count(); i++) {
                     long generation = blocks.generation(i);
@@ -107,7 +107,7 @@ class RecyclingTest {
             append(store, random.nextInt(60));
             RecoveredReplica whole = store.replica(GROUP);
             store.close();
-            for (String name : disk.list().stream().filter(Segment::isName).toList()) {
+            for (String name : disk.list().stream().filter(FileNames::isSegment).toList()) {
                 if (name.equals(lastUsed()) && isFull(disk.bytes(name))) {
                     continue; // it may have been longer, for all that is known
                 }
@@ -150,7 +150,7 @@ class RecyclingTest {
 
     private String lastUsed() {
         String last = "";
-        for (String name : disk.list().stream().filter(Segment::isName).sorted().toList()) {
+        for (String name : disk.list().stream().filter(FileNames::isSegment).sorted().toList()) {
             last = isUsed(disk.bytes(name)) ? name : last;
         }
         return last;
@@ -215,10 +215,10 @@ class RecyclingTest {
         LogStore store = open(disk, 1);
         append(store, 20);
         store.close();
-        byte[] bytes = disk.bytes(Segment.name(1));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
         Arrays.fill(bytes, 16 * Blocks.BYTES, 24 * Blocks.BYTES, (byte) 0xff);
         int left = isShortened ? 20 * Blocks.BYTES : bytes.length;
-        disk.put(Segment.name(1), Arrays.copyOf(bytes, left));
+        disk.put(FileNames.segment(1), Arrays.copyOf(bytes, left));
 
         LogStore again = open(disk, 2);
         assertThat(again.replica(GROUP).damaged()).as("entries are lost").isNotEmpty();
@@ -244,11 +244,11 @@ class RecyclingTest {
         store.sync();
         store.close();
         int unwritten = Samples.SMALL_SEGMENT - Blocks.BYTES;
-        disk.flip(Segment.name(1), unwritten + 1); // the first byte alone would be a mark
+        disk.flip(FileNames.segment(1), unwritten + 1); // the first byte alone would be a mark
         LogStore again = open(disk, 2);
         assertThat(again.replica(GROUP).damaged()).as("it costs nothing").isEmpty();
         compact(again);
-        assertThat(disk.list()).doesNotContain(Segment.name(1), Spares.name(1));
+        assertThat(disk.list()).doesNotContain(FileNames.segment(1), Spares.name(1));
         again.close();
     }
 
@@ -256,7 +256,7 @@ class RecyclingTest {
     void aFileOfWhichSomethingCouldNotBeReadMeanwhileBecomesNoSegmentAgain() throws IOException {
         LogStore store = open(disk, 1);
         append(store, 40);
-        disk.flip(Segment.name(1), 8 * Blocks.BYTES + 100);
+        disk.flip(FileNames.segment(1), 8 * Blocks.BYTES + 100);
         assertThat(store.read(GROUP, 1, 10_000)).as("up to the damage").hasSizeLessThan(10);
         compact(store);
         assertThat(spares(disk)).doesNotContain(Spares.name(1)).contains(Spares.name(2));
@@ -274,7 +274,7 @@ class RecyclingTest {
                     compact(store);
                 });
         assertThat(store.read(GROUP, 1, 1)).containsExactly(entry(TERM, 1, 700));
-        assertThat(disk.list()).doesNotContain(Segment.name(1), Spares.name(1));
+        assertThat(disk.list()).doesNotContain(FileNames.segment(1), Spares.name(1));
         store.close();
     }
 

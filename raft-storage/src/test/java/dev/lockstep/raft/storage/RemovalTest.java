@@ -181,10 +181,10 @@ class RemovalTest {
             Samples.snapshot(store, STAYS, last);
             store.append(new ReplicaWrite(STAYS, null, null, 0, last, List.of()));
             store.sync();
-            assertThat(disk.list()).as("kept by the other group").contains(Segment.name(1));
+            assertThat(disk.list()).as("kept by the other group").contains(FileNames.segment(1));
             store.remove(GONE);
             store.sync();
-            assertThat(disk.list().stream().filter(Segment::isName).count()).isLessThan(4);
+            assertThat(disk.list().stream().filter(FileNames::isSegment).count()).isLessThan(4);
         }
         try (LogStore store = Samples.open(disk, 2)) {
             assertThat(store.replica(GONE).beganAnew()).as("known without them").isNotNull();
@@ -318,7 +318,7 @@ class RemovalTest {
             store.sync();
             Samples.snapshot(store, GONE, new LogPosition(3, 7));
         }
-        for (String name : disk.list().stream().filter(Segment::isName).toList()) {
+        for (String name : disk.list().stream().filter(FileNames::isSegment).toList()) {
             for (int at = 100; at < disk.bytes(name).length; at += CrashDisk.SECTOR_BYTES) {
                 CrashDisk damaged = disk.copy();
                 damaged.flip(name, at);
@@ -337,7 +337,7 @@ class RemovalTest {
         Run run = new Run();
         run.on(disk);
         int opened = 0;
-        for (String name : disk.list().stream().filter(Segment::isName).toList()) {
+        for (String name : disk.list().stream().filter(FileNames::isSegment).toList()) {
             for (int at = 100; at < disk.bytes(name).length; at += CrashDisk.SECTOR_BYTES) {
                 CrashDisk damaged = disk.copy();
                 damaged.flip(name, at);

@@ -70,7 +70,7 @@ class ReplayTest {
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.fault().code()).isEqualTo(Fault.Code.LOG_CORRUPT))
-                .hasMessageContaining(Segment.name(1) + " at offset 1024");
+                .hasMessageContaining(FileNames.segment(1) + " at offset 1024");
     }
 
     @Test

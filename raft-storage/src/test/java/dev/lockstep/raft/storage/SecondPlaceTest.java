@@ -50,7 +50,7 @@ class SecondPlaceTest {
         int apart = 0;
         BatchHead before = null;
         ByteBuffer directoryBefore = ByteBuffer.allocate(0);
-        for (ByteBuffer data : batches(disk.bytes(Segment.name(1)))) {
+        for (ByteBuffer data : batches(disk.bytes(FileNames.segment(1)))) {
             BatchHead batch = BatchHead.read(data);
             if (before != null && batch.echoBytes() > 0) {
                 assertThat(batch.echo(data)).isEqualTo(directoryBefore);
@@ -85,7 +85,7 @@ class SecondPlaceTest {
             store.append(Samples.term(groups.get(i), 1));
         }
         store.sync();
-        int from = end(disk.bytes(Segment.name(1)));
+        int from = end(disk.bytes(FileNames.segment(1)));
         for (GroupId group : groups) {
             Entry[] entries = new Entry[entriesOfEach];
             for (int i = 0; i < entriesOfEach; i++) {
@@ -94,7 +94,7 @@ class SecondPlaceTest {
             store.append(Samples.entries(group, entries));
         }
         store.sync();
-        int until = end(disk.bytes(Segment.name(1)));
+        int until = end(disk.bytes(FileNames.segment(1)));
         if (isFollowed) {
             store.append(Samples.term(groups.get(0), 2));
             store.sync();
@@ -104,9 +104,9 @@ class SecondPlaceTest {
         int mostLost = Blocks.BYTES / (RecordDraft.ENTRY_OVERHEAD_BYTES + 20) + 2;
         for (int block = from; block < until; block++) {
             CrashDisk damaged = disk.copy();
-            byte[] bytes = disk.bytes(Segment.name(1));
+            byte[] bytes = disk.bytes(FileNames.segment(1));
             Arrays.fill(bytes, block * Blocks.BYTES, (block + 1) * Blocks.BYTES, (byte) 0xff);
-            damaged.put(Segment.name(1), bytes);
+            damaged.put(FileNames.segment(1), bytes);
             int lost = 0;
             try (LogStore opened = open(damaged)) {
                 for (GroupId group : groups) {

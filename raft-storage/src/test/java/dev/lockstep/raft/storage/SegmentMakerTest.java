@@ -41,7 +41,7 @@ class SegmentMakerTest {
     void aSegmentIsItsHeaderAndZerosOfJustItsSizeAndDurableInPortions() throws IOException {
         int blocks = 8 * MEGABYTE_BLOCKS + MEGABYTE_BLOCKS / 2 + 1;
         Segment made = maker.make(7, 99, blocks, null);
-        byte[] bytes = disk.afterCrash(CrashDisk.Survival.nothing()).bytes(Segment.name(7));
+        byte[] bytes = disk.afterCrash(CrashDisk.Survival.nothing()).bytes(FileNames.segment(7));
         assertThat(bytes).hasSize(blocks * Blocks.BYTES);
         byte[] rest = Arrays.copyOfRange(bytes, Blocks.BYTES, bytes.length);
         assertThat(Arrays.equals(rest, new byte[rest.length])).as("zeros").isTrue();
@@ -57,7 +57,7 @@ class SegmentMakerTest {
         SegmentMaker tight = new SegmentMaker(new Sized(disk, bytes - 1), new UUID(1, 2));
         assertThatThrownBy(() -> tight.make(1, 9, BLOCKS, null))
                 .isInstanceOf(DiskFullException.class)
-                .hasMessageContaining("takes " + bytes + " bytes, and the disk has " + (bytes - 1));
+                .hasMessageContaining("needs " + bytes + " bytes, but the disk has " + (bytes - 1));
         assertThat(disk.operations()).isZero();
         assertThat(tight.hasRoomFor(BLOCKS)).isFalse();
         SegmentMaker exact = new SegmentMaker(new Sized(disk, bytes), new UUID(1, 2));
@@ -80,7 +80,7 @@ class SegmentMakerTest {
         assertThat(disk.list()).containsExactly(SegmentMaker.ASIDE);
         opened.refused().clear();
         assertThat(maker.make(1, 9, BLOCKS, null).blocks()).isEqualTo(BLOCKS);
-        assertThat(disk.list()).containsExactly(Segment.name(1));
+        assertThat(disk.list()).containsExactly(FileNames.segment(1));
         assertThat(maker.make(2, 9, BLOCKS, null).blocks()).as("once").isEqualTo(BLOCKS);
     }
 
@@ -95,7 +95,7 @@ class SegmentMakerTest {
         Segment first = supply.take(1, BLOCKS);
         assertThat(first.sequence()).isEqualTo(1);
         assertThat(supply.hasNext()).isFalse();
-        assertThat(opened.openFiles()).containsExactly(Segment.name(1));
+        assertThat(opened.openFiles()).containsExactly(FileNames.segment(1));
     }
 
     @Test
@@ -105,8 +105,8 @@ class SegmentMakerTest {
         Segment larger = supply.take(1, BLOCKS + 1);
         assertThat(larger.blocks()).isEqualTo(BLOCKS + 1);
         assertThat(supply.hasNext()).isFalse();
-        assertThat(opened.openFiles()).as("the larger one").containsExactly(Segment.name(1));
-        assertThat(disk.bytes(Segment.name(1))).hasSize((BLOCKS + 1) * Blocks.BYTES);
+        assertThat(opened.openFiles()).as("the larger one").containsExactly(FileNames.segment(1));
+        assertThat(disk.bytes(FileNames.segment(1))).hasSize((BLOCKS + 1) * Blocks.BYTES);
     }
 
     private Segment taken(long sequence) throws IOException {
@@ -125,7 +125,7 @@ class SegmentMakerTest {
         assertThat(supply.spares()).isEqualTo(1);
         assertThat(supply.take(3, BLOCKS).blocks()).isEqualTo(BLOCKS);
         assertThat(supply.spares()).isZero();
-        assertThat(disk.list()).containsExactly(Segment.name(2), Segment.name(3));
+        assertThat(disk.list()).containsExactly(FileNames.segment(2), FileNames.segment(3));
     }
 
     @Test
@@ -151,7 +151,7 @@ class SegmentMakerTest {
         supply.look();
         assertThat(supply.full()).isNull();
         assertThat(supply.take(2, BLOCKS).sequence()).isEqualTo(2);
-        assertThat(disk.list()).as("of the spare file").containsExactly(Segment.name(2));
+        assertThat(disk.list()).as("of the spare file").containsExactly(FileNames.segment(2));
     }
 
     @Test
@@ -171,7 +171,7 @@ class SegmentMakerTest {
         assertThat(alone.full()).isNull();
         assertThat(alone.hasNext()).as("no entry may stand in the reserve before it is").isTrue();
         alone.awaitNext();
-        assertThat(disk.list()).as("of the spare file").containsExactly(Segment.name(2));
+        assertThat(disk.list()).as("of the spare file").containsExactly(FileNames.segment(2));
         assertThat(alone.take(2, BLOCKS).sequence()).isEqualTo(2);
     }
 
@@ -201,7 +201,7 @@ class SegmentMakerTest {
         work();
         assertThat(disk.list()).containsExactly(Spares.name(2));
         assertThat(supply.take(3, BLOCKS).sequence()).isEqualTo(3);
-        assertThat(disk.list()).as("of the other one").containsExactly(Segment.name(3));
+        assertThat(disk.list()).as("of the other one").containsExactly(FileNames.segment(3));
     }
 
     @Test
@@ -248,7 +248,7 @@ class SegmentMakerTest {
     void closingWaitsForWhatIsBeingMadeAndClosesIt() throws IOException {
         supply.prepare(1);
         work();
-        assertThat(opened.openFiles()).containsExactly(Segment.name(1));
+        assertThat(opened.openFiles()).containsExactly(FileNames.segment(1));
         supply.close();
         assertThat(opened.openFiles()).isEmpty();
         supply.close();

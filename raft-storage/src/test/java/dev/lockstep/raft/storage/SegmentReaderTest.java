@@ -23,13 +23,13 @@ class SegmentReaderTest {
             new SegmentHeader(sequence, 9, BLOCKS, HOST).putInto(blank);
             byte[] bytes = new byte[BLOCKS * Blocks.BYTES];
             blank.first(BLOCKS).get(bytes);
-            disk.put(Segment.name(sequence), bytes);
+            disk.put(FileNames.segment(sequence), bytes);
         }
     }
 
     private Segment segment(long sequence) throws IOException {
         long offset = (long) UNREADABLE * Blocks.BYTES;
-        return Segment.open(new UnreadableDisk(disk, Segment.name(1), offset), sequence, HOST);
+        return Segment.open(new UnreadableDisk(disk, FileNames.segment(1), offset), sequence, HOST);
     }
 
     @Test
@@ -49,7 +49,7 @@ class SegmentReaderTest {
     void whatIsDamagedInAnotherSegmentIsNotTakenForUnreadable() throws IOException {
         SegmentReader reader = new SegmentReader(segment(1), Runnable::run);
         assertThat(reader.isUnreadable(UNREADABLE)).isTrue();
-        disk.flip(Segment.name(2), UNREADABLE * Blocks.BYTES + 100);
+        disk.flip(FileNames.segment(2), UNREADABLE * Blocks.BYTES + 100);
         SegmentReader next = reader.on(segment(2));
         assertThat(next.state(UNREADABLE)).isEqualTo(Blocks.State.ROTTEN);
         assertThat(next.isUnreadable(UNREADABLE)).as("it is read, and bad").isFalse();
@@ -58,8 +58,8 @@ class SegmentReaderTest {
 
     @Test
     void whatAFileLacksIsNotBlankThoughAnotherSectorOfItIsUnreadable() throws IOException {
-        byte[] bytes = disk.bytes(Segment.name(1));
-        disk.put(Segment.name(1), Arrays.copyOf(bytes, bytes.length - Blocks.BYTES));
+        byte[] bytes = disk.bytes(FileNames.segment(1));
+        disk.put(FileNames.segment(1), Arrays.copyOf(bytes, bytes.length - Blocks.BYTES));
         SegmentReader reader = new SegmentReader(segment(1), Runnable::run);
         assertThat(reader.state(BLOCKS - 2)).isEqualTo(Blocks.State.BLANK);
         assertThat(reader.state(BLOCKS - 1)).isEqualTo(Blocks.State.ROTTEN);
@@ -69,7 +69,7 @@ class SegmentReaderTest {
     @Test
     void aSegmentWithSomethingInItsLastBlockAloneIsNotBlank() throws IOException {
         assertThat(new SegmentReader(segment(2), Runnable::run).isBlank()).isTrue();
-        disk.flip(Segment.name(2), BLOCKS * Blocks.BYTES - 1);
+        disk.flip(FileNames.segment(2), BLOCKS * Blocks.BYTES - 1);
         assertThat(new SegmentReader(segment(2), Runnable::run).isBlank()).isFalse();
     }
 }

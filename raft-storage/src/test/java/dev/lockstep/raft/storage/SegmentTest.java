@@ -40,14 +40,14 @@ class SegmentTest {
     @Test
     void aBatchOfALaterSegmentShowsNothing() throws IOException, Damage {
         log.segment(2).batch(new RecordDraft().hardState(1, new HardState(2, null)));
-        log.disk().put(Segment.name(1), log.rot(2, 0).disk().bytes(Segment.name(2)));
+        log.disk().put(FileNames.segment(1), log.rot(2, 0).disk().bytes(FileNames.segment(2)));
         assertThat(stateOf(log.disk())).isEqualTo(Segment.State.LOST);
     }
 
     @Test
     void aSegmentOfWhichNothingButADamagedHeaderIsLeftMayHaveHeldAnything() throws IOException {
-        byte[] bytes = log.rot(1, 0).disk().bytes(Segment.name(1));
-        log.disk().put(Segment.name(1), Arrays.copyOf(bytes, Blocks.BYTES + 100));
+        byte[] bytes = log.rot(1, 0).disk().bytes(FileNames.segment(1));
+        log.disk().put(FileNames.segment(1), Arrays.copyOf(bytes, Blocks.BYTES + 100));
         assertThat(stateOf(log.disk())).isEqualTo(Segment.State.LOST);
     }
 

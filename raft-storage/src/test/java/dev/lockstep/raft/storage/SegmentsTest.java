@@ -17,13 +17,13 @@ class SegmentsTest {
     }
 
     private Segment segment(int sequence, int blocksLeft) throws IOException {
-        Disk.File file = disk.create(Segment.name(sequence));
+        Disk.File file = disk.create(FileNames.segment(sequence));
         file.write(ByteBuffer.allocate(blocksLeft * Blocks.BYTES), 0);
         return new Segment(new SegmentHeader(sequence, sequence, 32, new UUID(1, 1)), file);
     }
 
     private boolean isOpen(int sequence) {
-        return disk.openFiles().contains(Segment.name(sequence));
+        return disk.openFiles().contains(FileNames.segment(sequence));
     }
 
     @Test

@@ -127,10 +127,10 @@ class SnapshotAheadTest {
     }
 
     private void flip(byte[] part) {
-        byte[] segment = disk.bytes(Segment.name(1));
+        byte[] segment = disk.bytes(FileNames.segment(1));
         for (int at = 0; at + part.length <= segment.length; at++) {
             if (Arrays.equals(segment, at, at + part.length, part, 0, part.length)) {
-                disk.flip(Segment.name(1), at);
+                disk.flip(FileNames.segment(1), at);
                 return;
             }
         }

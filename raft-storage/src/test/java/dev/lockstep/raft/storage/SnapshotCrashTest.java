@@ -67,7 +67,7 @@ class SnapshotCrashTest {
         CrashDisk whole = new CrashDisk();
         workload(whole);
         long points = whole.operations();
-        assertThat(whole.list()).as("segments are freed").doesNotContain(Segment.name(1));
+        assertThat(whole.list()).as("segments are freed").doesNotContain(FileNames.segment(1));
         assertThat(RecyclingTest.oldBlocks(whole)).as("segments are recycled").isPositive();
         int runs = 0;
         for (long point = 1; point <= points; point++) {

@@ -99,7 +99,7 @@ class SnapshotFilesTest {
                 .isEqualTo(meta(source.id.position()));
         assertThatThrownBy(() -> fetch(source, last, last + 1))
                 .as("it is done")
-                .hasMessageContaining("don't follow nothing");
+                .hasMessageContaining("received so far nothing");
     }
 
     @Test
@@ -111,7 +111,7 @@ class SnapshotFilesTest {
         fetch(older, 0, CHUNK);
         assertThat(opened.openFiles()).containsExactly(SnapshotName.fetched(GROUP));
         assertThatThrownBy(() -> fetch(older, 2 * CHUNK, 3 * CHUNK))
-                .hasMessageContaining("don't follow 700 bytes of " + older.id);
+                .hasMessageContaining("received so far 700 bytes of " + older.id);
         fetch(newer, 0, newer.id.bytes());
         assertThat(files.list(GROUP)).containsExactly(newer.id);
         assertThat(opened.openFiles()).isEmpty();
@@ -148,7 +148,7 @@ class SnapshotFilesTest {
         assertThat(opened.openFiles()).isEmpty();
         opened.refused().clear();
         assertThatThrownBy(() -> fetch(source, CHUNK, 2 * CHUNK))
-                .hasMessageContaining("don't follow nothing");
+                .hasMessageContaining("received so far nothing");
     }
 
     @Test
@@ -312,9 +312,9 @@ class SnapshotFilesTest {
         CrashDisk crashed = disk.afterCrash(CrashDisk.Survival.nothing());
         assertThat(crashed.list())
                 .containsExactlyInAnyOrder(
-                        Segment.KEPT_PREFIX + name,
+                        FileNames.QUARANTINE_PREFIX + name,
                         SnapshotName.published(OTHER, other.position()));
-        assertThat(crashed.bytes(Segment.KEPT_PREFIX + name)).isEqualTo(bytes);
+        assertThat(crashed.bytes(FileNames.QUARANTINE_PREFIX + name)).isEqualTo(bytes);
         assertThat(files.list(GROUP)).isEmpty();
     }
 
@@ -325,7 +325,7 @@ class SnapshotFilesTest {
         assertThat(files.recover(GROUP, id.position())).isEqualTo(meta(id.position()));
         assertThatThrownBy(() -> files.recover(GROUP, new LogPosition(1, 31)))
                 .isInstanceOf(StorageException.class)
-                .hasMessageContaining("it is missing, and the log begins behind it")
+                .hasMessageContaining("it is missing, and the log starts after it")
                 .hasMessageContaining("31");
         assertThat(files.recover(OTHER, LogPosition.ZERO)).as("nor needed").isNull();
     }
@@ -353,11 +353,11 @@ class SnapshotFilesTest {
         disk.put(SnapshotName.published(GROUP, new LogPosition(1, 31)), bytes);
         disk.put(SnapshotName.published(OTHER, id.position()), bytes);
         assertThatThrownBy(() -> on(disk).recover(GROUP, new LogPosition(1, 31)))
-                .hasMessageContaining("it is of group '" + GROUP + "' at ")
+                .hasMessageContaining("it belongs to group '" + GROUP + "' at ")
                 .hasMessageContaining("30");
         SnapshotFiles others = on(disk);
         assertThatThrownBy(() -> others.recover(OTHER, id.position()))
-                .hasMessageContaining("it is of group '" + GROUP + "'");
+                .hasMessageContaining("it belongs to group '" + GROUP + "'");
         assertThat(others.list(OTHER)).as("it isn't offered to anybody").isEmpty();
     }
 }

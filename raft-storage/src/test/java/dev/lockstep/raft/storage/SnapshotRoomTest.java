@@ -71,7 +71,7 @@ class SnapshotRoomTest {
         capacity = 19_999;
         assertThatThrownBy(() -> receive(id, 0, 500))
                 .isInstanceOf(DiskFullException.class)
-                .hasMessageContaining("takes 20000 bytes more, and the disk has 19999");
+                .hasMessageContaining("needs 20000 more bytes, but the disk has 19999");
         assertThat(disk.operations()).isZero();
         assertThatThrownBy(() -> receive(id, 500, 1000)).isNotInstanceOf(DiskFullException.class);
         capacity = 20_000;

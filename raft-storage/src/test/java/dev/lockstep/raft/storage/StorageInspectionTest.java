@@ -41,7 +41,7 @@ class StorageInspectionTest {
         }
         assertThat(StorageInspection.identity(disk)).isEqualTo(identity);
         assertThat(StorageInspection.identity(new CrashDisk())).isNull();
-        assertThat(StorageInspection.segments(disk)).contains(Segment.name(1));
+        assertThat(StorageInspection.segments(disk)).contains(FileNames.segment(1));
         assertThat(StorageInspection.snapshots(disk))
                 .containsExactly(StorageInspection.snapshotName(GROUP, position));
         List<String> said = new ArrayList<>();
@@ -101,7 +101,7 @@ class StorageInspectionTest {
                                         incarnations,
                                         new TreeSet<>()))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("a host was in it before");
+                .hasMessageContaining("a host has used it before");
         Samples.open(disk, 4).close();
     }
 

@@ -18,7 +18,7 @@ class UnreadableIdentityTest {
         @Override
         public Disk.File open(String name) throws IOException {
             Disk.File opened = disk.open(name);
-            return name.equals(IdentityFile.NAME) ? new Unread(opened) : opened;
+            return name.equals(FileNames.IDENTITY) ? new Unread(opened) : opened;
         }
     }
 
@@ -37,7 +37,7 @@ class UnreadableIdentityTest {
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.fault().code()).isEqualTo(Fault.Code.STORAGE_FAILED))
-                .hasMessageContaining(IdentityFile.NAME + " in ")
+                .hasMessageContaining(FileNames.IDENTITY + " in ")
                 .hasMessageContaining("Input/output error");
         assertThat(disk.operations()).as("changes on a refusal").isEqualTo(operations);
         try (LogStore store = Samples.open(disk, 3)) {

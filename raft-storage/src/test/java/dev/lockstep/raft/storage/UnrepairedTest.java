@@ -52,7 +52,7 @@ class UnrepairedTest {
                 store.sync();
             }
         }
-        offset = offsetOfSecond(disk.bytes(Segment.name(1)));
+        offset = offsetOfSecond(disk.bytes(FileNames.segment(1)));
     }
 
     /** The other group fills so many segments, and needs nothing of them any more. */
@@ -84,7 +84,7 @@ class UnrepairedTest {
     }
 
     private long segments() {
-        return disk.list().stream().filter(Segment::isName).count();
+        return disk.list().stream().filter(FileNames::isSegment).count();
     }
 
     private static void assertOnlyTheSecondIsLost(LogStore store) throws IOException {
@@ -98,8 +98,8 @@ class UnrepairedTest {
 
     @Test
     void theOtherGroupsGoOnAndItIsStillKnownByItsPosition() throws IOException {
-        disk.flip(Segment.name(1), offset);
-        byte[] evidence = rotten(disk.bytes(Segment.name(1)));
+        disk.flip(FileNames.segment(1), offset);
+        byte[] evidence = rotten(disk.bytes(FileNames.segment(1)));
         try (LogStore store = open(disk, 2)) {
             assertOnlyTheSecondIsLost(store);
             for (int i = 0; i < 3 * SEGMENTS; i++) {
@@ -110,8 +110,8 @@ class UnrepairedTest {
             assertThat(segments()).isLessThan(6);
             assertOnlyTheSecondIsLost(store);
         }
-        assertThat(rotten(disk.bytes(Segment.KEPT_PREFIX + Segment.name(1)))).isEqualTo(evidence);
-        assertThat(disk.list()).filteredOn(name -> name.startsWith(Segment.KEPT_PREFIX)).hasSize(1);
+        assertThat(rotten(disk.bytes(FileNames.QUARANTINE_PREFIX + FileNames.segment(1)))).isEqualTo(evidence);
+        assertThat(disk.list()).filteredOn(name -> name.startsWith(FileNames.QUARANTINE_PREFIX)).hasSize(1);
         for (long life = 3; life <= 4; life++) {
             try (LogStore store = open(disk, life)) {
                 assertOnlyTheSecondIsLost(store);
@@ -134,7 +134,7 @@ class UnrepairedTest {
     @Test
     void whileThereIsRoomItStaysSinceALaterOpenMayReadIt() throws IOException {
         long block = (long) offset / Blocks.BYTES * Blocks.BYTES;
-        try (LogStore store = open(new UnreadableDisk(disk, Segment.name(1), block), 2)) {
+        try (LogStore store = open(new UnreadableDisk(disk, FileNames.segment(1), block), 2)) {
             assertOnlyTheSecondIsLost(store);
             writeAndCut(store, SEGMENTS / 2);
         }
@@ -147,7 +147,7 @@ class UnrepairedTest {
     @Test
     void whatRotsWhileTheLogIsOpenDoesNotFillItEither() throws IOException {
         try (LogStore store = open(disk, 2)) {
-            disk.flip(Segment.name(1), offset);
+            disk.flip(FileNames.segment(1), offset);
             Set<GroupId> asked = new HashSet<>();
             for (int i = 0; i < 3 * SEGMENTS; i++) {
                 writeAndCut(store, 1);
@@ -159,7 +159,7 @@ class UnrepairedTest {
             assertOnlyTheSecondIsLost(store);
             assertThat(store.replica(GROUP).damage().code()).isEqualTo(Fault.Code.LOG_CORRUPT);
         }
-        assertThat(disk.list()).contains(Segment.KEPT_PREFIX + Segment.name(1));
+        assertThat(disk.list()).contains(FileNames.QUARANTINE_PREFIX + FileNames.segment(1));
         try (LogStore store = open(disk, 3)) {
             assertOnlyTheSecondIsLost(store);
         }
@@ -169,7 +169,7 @@ class UnrepairedTest {
     @Test
     void aLogThatIsFullForWhatRottedIsFreedThoughNothingMoreIsWritten() throws IOException {
         try (LogStore store = open(disk, 2)) {
-            disk.flip(Segment.name(1), offset);
+            disk.flip(FileNames.segment(1), offset);
             while (!store.isFull()) {
                 LogPosition base = new LogPosition(1, ++last);
                 store.append(entries(OTHER, entry(1, last, 900)));

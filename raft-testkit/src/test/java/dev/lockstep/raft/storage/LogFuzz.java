@@ -50,7 +50,7 @@ public final class LogFuzz {
             int at = ((input[from] & 0xff) << 8 | input[from + 1] & 0xff) % segment.length;
             segment[at] ^= input[from + 2];
         }
-        MemoryDisk disk = new MemoryDisk().put(Segment.name(1), segment);
+        MemoryDisk disk = new MemoryDisk().put(FileNames.segment(1), segment);
         Fuzz.check(
                 input.length,
                 FIXED_BYTES,

@@ -1,0 +1,84 @@
+package dev.lockstep.raft.storage;
+
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.StoredReplica;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Encodes a {@link ReplicaWrite} as records. Each record updates the replica's in-memory state as soon as it is accepted, so the two agree if a full disk interrupts the write. */
+final class ReplicaAppender {
+private final LogWriter writer;
+private final SpaceReclaimer reclaimer;
+    private final RecordDraft encoder = new RecordDraft();
+
+ReplicaAppender(LogWriter writer, SpaceReclaimer reclaimer) {
+this.writer = writer;
+this.reclaimer = reclaimer;
+}
+
+    void append(ReplicaLog replica, ReplicaWrite write) throws IOException {
+        Founding founding = write.founding();
+        if (founding != null) {
+            writer.write(encoder.founding(replica.key(), founding));
+            replica.setFounding(founding);
+        }
+        HardState hardState = write.hardState();
+        if (hardState != null) {
+            writer.write(encoder.hardState(replica.key(), hardState));
+            replica.setHardState(hardState);
+        }
+        if (write.truncateFrom() > 0) {
+            writer.write(encoder.truncation(replica.key(), write.truncateFrom()));
+            replica.truncate(write.truncateFrom());
+        }
+        LogPosition base = write.base();
+        if (base != null) {
+            writer.write(encoder.base(replica.key(), base));
+            replica.moveBase(base);
+            reclaimer.entriesDropped();
+        }
+        EntryIndex index = replica.index();
+        for (Entry copy : write.copies()) {
+            long place = writer.writeEntry(encoder.entry(replica.key(), copy));
+            replica.saw(copy);
+            // Safe before the sync: the copy is read only after it is reported durable.
+            index.relocate(copy.index(), place, encoder.length());
+        }
+        List<Entry> entries = write.entries();
+        for (int i = 0; i < entries.size(); i++) {
+            Entry entry = entries.get(i);
+            long place = writer.writeEntry(encoder.entry(replica.key(), entry));
+            replica.saw(entry);
+            if (index.add(entry, place, encoder.length())) {
+                writer.awaitSync(index);
+            }
+        }
+    }
+
+}
