@@ -86,7 +86,7 @@ class ChannelFileTest {
     }
 
     @Test
-    void aReaderThatIsInterruptedReadsAndIsStillInterruptedAndTheWriterGoesOn() throws IOException {
+    void aReaderThatIsInterruptedReadsAndIsStillInterruptedAndTheWriterContinues() throws IOException {
         try (ChannelFile file = ChannelFile.open(path, new LargeWrites())) {
             for (int i = 0; i < 3; i++) {
                 Thread.currentThread().interrupt();
@@ -113,7 +113,7 @@ class ChannelFileTest {
     }
 
     @Test
-    void largeWritesGoPastTheCacheThroughAChannelOfTheirOwnThatIsClosedToo() throws IOException {
+    void largeWritesUseDirectIoThroughAChannelOfTheirOwnThatIsClosedToo() throws IOException {
         try (DirectChannel direct = DirectChannel.open(path)) {
             assumeTrue(direct != null, "this file system has no direct writes");
         }

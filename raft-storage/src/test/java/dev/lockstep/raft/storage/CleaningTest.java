@@ -109,7 +109,7 @@ class CleaningTest {
     }
 
     @Test
-    void aQuietGroupsFewEntriesMoveForwardWithTheLog() throws IOException {
+    void anIdleGroupsFewEntriesMoveForwardWithTheLog() throws IOException {
         LogStore store = open(1, 100);
         store.append(entries(QUIET, CONFIGURATION));
         append(store, QUIET, 2, 400);
@@ -211,7 +211,7 @@ class CleaningTest {
     }
 
     @Test
-    void anEntryThatRottedKeepsItsSegmentAndNothingElse() throws IOException {
+    void anEntryThatWasCorruptedKeepsItsSegmentAndNothingElse() throws IOException {
         LogStore store = open(1, 100);
         store.append(entries(QUIET, CONFIGURATION));
         append(store, QUIET, 1, 400);
@@ -253,7 +253,7 @@ class CleaningTest {
     }
 
     @Test
-    void anEntryThatTheDiskDoesNotReadKeepsItsSegmentAndNothingElse() throws IOException {
+    void anEntryThatCannotBeReadKeepsItsSegmentAndNothingElse() throws IOException {
         LogStore store = open(1, 100);
         store.append(entries(QUIET, CONFIGURATION));
         append(store, QUIET, 1, 400);
@@ -272,7 +272,7 @@ class CleaningTest {
 
     /** As for the moment in which the application has used up the heap. */
     @Test
-    void anEntryForWhichThereWasNoMemoryIsWrittenForwardLater() throws IOException {
+    void anEntryForWhichThereWasNoMemoryIsCopiedForwardLater() throws IOException {
         LogStore store = open(1, 100);
         store.append(entries(QUIET, CONFIGURATION));
         append(store, QUIET, 1, 400);
@@ -305,7 +305,7 @@ class CleaningTest {
     }
 
     @Test
-    void whoFillsTheLogIsAskedToTakeASnapshotAndThenItIsFull() throws IOException {
+    void aGroupThatFillsTheLogIsAskedToTakeASnapshotAndThenItIsFull() throws IOException {
         LogStore store = open(1, 14);
         List<GroupId> asked = new ArrayList<>();
         while (!store.isFull()) {
@@ -326,7 +326,7 @@ class CleaningTest {
 
     /** A snapshot of each would have to be taken before the one that frees something. */
     @Test
-    void whoHasMostInOldSegmentsIsAskedFirstAndManyWithNextToNothingAreNot() throws IOException {
+    void theGroupWithMostInOldSegmentsIsAskedFirstAndManyWithNextToNothingAreNot() throws IOException {
         LogStore store = open(1, 40);
         GroupId second = GroupId.of("a-second");
         List<GroupId> quiet = new ArrayList<>();

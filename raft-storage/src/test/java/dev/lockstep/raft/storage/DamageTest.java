@@ -95,7 +95,7 @@ class DamageTest {
 
     @Test
     @Tag("slow")
-    void flippedByteBehindTheLogChangesNothing() throws IOException {
+    void flippedByteAfterTheLogChangesNothing() throws IOException {
         for (int at = (end + 1) * Blocks.BYTES; at < whole.length; at++) {
             byte[] damaged = whole.clone();
             damaged[at] ^= 0x10;
@@ -126,7 +126,7 @@ class DamageTest {
     }
 
     @Test
-    void lastBatchOfWhichAllWasWrittenIsNotCutHoweverDamaged() throws IOException {
+    void lastBatchOfWhichAllWasWrittenIsNotCutHoweverCorrupt() throws IOException {
         for (int damaged = 1; damaged < 1 << end - lastBatch; damaged++) {
             byte[] bytes = whole.clone();
             for (int i = 0; i < end - lastBatch; i++) {
@@ -185,7 +185,7 @@ class DamageTest {
     }
 
     @Test
-    void damageInASegmentBeforeTheLastCostsNothingButEntries() throws IOException {
+    void corruptionInASegmentBeforeTheLastCostsNothingButEntries() throws IOException {
         LogStore store = Samples.open(disk, 7);
         store.append(entries(GROUP, entry(3, 5, 9000), entry(3, 6, 9000)));
         store.sync();
@@ -208,7 +208,7 @@ class DamageTest {
     }
 
     @Test
-    void entryThatRotsWhileTheStoreIsOpenIsNotHandedOut() throws IOException {
+    void entryThatBecomesCorruptWhileTheStoreIsOpenIsNotHandedOut() throws IOException {
         LogStore store = Samples.open(disk, 7);
         long at = Blocks.fileOffset((long) lastBatch * Blocks.DATA_BYTES + 1000);
         Disk.File file = disk.open(FIRST);

@@ -59,7 +59,7 @@ class DamageThenCrashTest {
     }
 
     @Test
-    void whatStandsForABlockThatNobodyReadsAsTheRefusalAdvisesIsDamage() throws IOException {
+    void whatStandsForABlockThatNobodyReadsAsTheRefusalAdvisesIsCorruption() throws IOException {
         write();
         byte[] whole = disk.bytes(FileNames.segment(1));
         int end = endOfLog();
@@ -73,7 +73,7 @@ class DamageThenCrashTest {
     }
 
     @Test
-    void aCrashWhileTheLogIsOpenedBehindADamagedEntryOverwritesNothing() throws IOException {
+    void aCrashWhileTheLogIsOpenedAfterACorruptEntryOverwritesNothing() throws IOException {
         write();
         disk.flip(FileNames.segment(1), (endOfLog() - 4) * Blocks.BYTES + 100);
         try (LogStore store = Samples.open(disk.copy(), 2)) {
@@ -114,7 +114,7 @@ class DamageThenCrashTest {
 
     /** What comes behind half a checkpoint is repeated by nothing. */
     @Test
-    void theLogDoesNotGoOnBehindHalfACheckpoint() throws IOException {
+    void theLogDoesNotContinueAfterHalfACheckpoint() throws IOException {
         int groups = 40; // more than one batch of a checkpoint holds
         GroupId group = GroupId.of("g7");
         try (LogStore store = Samples.open(disk, 1)) {

@@ -73,7 +73,7 @@ class DamagedGroupsTest {
      * without it says that something is lost.
      */
     @Test
-    void aDeletedNewestSegmentIsMissedByThePreparedOneBehindIt() throws IOException {
+    void aDeletedNewestSegmentIsMissedByThePreparedOneAfterIt() throws IOException {
         assertMissed(false);
     }
 
@@ -112,7 +112,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aDamagedRecordCostsItsOwnGroupAndNoOther() throws IOException {
+    void aCorruptRecordCostsItsOwnGroupAndNoOther() throws IOException {
         LogStore store = writeBoth();
         long at = sizeOfLog();
         store.append(new ReplicaWrite(GROUP, null, new HardState(2, null), 0, List.of()));
@@ -145,7 +145,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aDamagedHardStateIsMadeGoodByALaterOne() throws IOException {
+    void aCorruptHardStateIsRepairedByALaterOne() throws IOException {
         LogStore store = writeBoth();
         long at = sizeOfLog();
         store.append(term(GROUP, 3));
@@ -169,7 +169,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aDamagedTruncationIsKnownFromTheSecondPlace() throws IOException {
+    void aCorruptTruncationIsKnownFromTheBatchDirectory() throws IOException {
         LogStore store = writeBoth();
         store.append(entries(GROUP, entry(1, 1, 20), entry(1, 2, 20)));
         store.sync();
@@ -188,7 +188,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void whereNobodyKnowsWhatWasLostEveryGroupBeginsAnew() throws IOException {
+    void whereTheLossIsUnknownEveryGroupIsReset() throws IOException {
         writeBoth().close();
         rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100); // the last block of all
         LogStore opened = Samples.open(disk, 2);
@@ -204,7 +204,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void whereOnlyASegmentThatWasNeverUsedIsLeftEveryGroupBeginsAnew() throws IOException {
+    void whereOnlyASegmentThatWasNeverUsedIsLeftEveryGroupIsReset() throws IOException {
         writeBoth().close();
         disk.remove(FileNames.segment(1));
         assertThat(disk.list()).contains(FileNames.segment(2));
@@ -224,7 +224,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aWitnessBeginsAnewAsAWitnessAndNoOtherReplicaDoes() throws IOException {
+    void aWitnessIsResetAsAWitnessAndNoOtherReplicaDoes() throws IOException {
         LogStore store = Samples.open(disk, 1);
         store.replica(GROUP, true);
         store.replica(OTHER, false);
@@ -246,7 +246,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aCheckpointTellsWhichGroupsALostSegmentTouched() throws IOException {
+    void aCheckpointReportsWhichGroupsALostSegmentTouched() throws IOException {
         LogStore store = writeBoth();
         long last = 0;
         while (!disk.list().contains(FileNames.segment(5))) {
@@ -272,7 +272,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void whatHeldTheOldReplicaIsKeptAsideWhenTheLogNeedsItNoMore() throws IOException {
+    void whatHeldTheOldReplicaIsQuarantinedWhenTheLogNeedsItNoMore() throws IOException {
         LogStore store = writeBoth();
         store.append(entries(GROUP, entry(1, 1, 1500)));
         store.sync();
@@ -308,7 +308,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void whatHeldALostGroupThatNobodyHasOpenedIsKeptAside() throws IOException {
+    void whatHeldALostGroupThatNobodyHasOpenedIsQuarantined() throws IOException {
         LogStore store = Samples.open(disk, 1);
         store.replica(OTHER);
         store.append(foundedIn(OTHER, 2));
@@ -336,7 +336,7 @@ class DamagedGroupsTest {
 
     /** All that are known began anew with it, and so does each that is opened later. */
     @Test
-    void whatHeldGroupsThatNobodyKnowsIsKeptAside() throws IOException {
+    void whatHeldGroupsThatNobodyKnowsIsQuarantined() throws IOException {
         writeBoth().close();
         rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
         byte[] evidence = disk.bytes(FileNames.segment(1));
@@ -356,7 +356,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void onceTheOperatorAllowsItNewGroupsAreFoundedAndThoseThatWereKnownAreNot()
+    void onceTheOperatorAllowsItNewGroupsAreBootstrappedAndThoseThatWereKnownAreNot()
             throws IOException {
         GroupId unfounded = GroupId.of("unfounded");
         try (LogStore store = writeBoth()) {
@@ -396,7 +396,7 @@ class DamagedGroupsTest {
 
     /** They may have lived here, but not after the damage. */
     @Test
-    void groupsThatComeLaterKeepNothingAsideThatWasWrittenBehindTheDamage() throws IOException {
+    void groupsThatComeLaterQuarantineNothingThatWasWrittenAfterTheCorruption() throws IOException {
         writeBoth().close();
         rot(FileNames.segment(1), sizeOfLog() - Blocks.BYTES + 100);
         for (long life = 2; life <= 4; life++) {
@@ -465,7 +465,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aCrashAtAnyPointOfTheNewBeginningIsSurvived() throws IOException {
+    void aCrashAtAnyPointOfAResetIsSurvived() throws IOException {
         LogStore store = writeBoth();
         long at = sizeOfLog();
         store.append(term(GROUP, 2));
@@ -498,7 +498,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void whatTheDiskDoesNotReadIsNotGivenUpForLost() throws IOException {
+    void whatCannotBeReadIsNotTreatedAsLost() throws IOException {
         LogStore store = writeBoth();
         store.close();
         long last = sizeOfLog() - Blocks.BYTES;
@@ -519,7 +519,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aHeaderThatTheDiskDoesNotReadIsNotGivenUpForLost() throws IOException {
+    void aHeaderThatCannotBeReadIsNotTreatedAsLost() throws IOException {
         writeBoth().close();
         UnreadableDisk failing = withoutFirstPage(1); // and so without any batch that shows it
         long operations = disk.operations();
@@ -536,7 +536,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void aHeaderThatTheDiskDoesNotReadCostsEntriesWhereACheckpointComesBehind() throws IOException {
+    void aHeaderThatCannotBeReadCostsEntriesWhereACheckpointComesAfter() throws IOException {
         LogStore store = writeBoth();
         long last = 0;
         while (!disk.list().contains(FileNames.segment(5))) {
@@ -560,7 +560,7 @@ class DamagedGroupsTest {
     }
 
     @Test
-    void randomDamageOfManyGroupsIsToldByEachThatItTouches() throws IOException {
+    void randomCorruptionOfManyGroupsIsReportedByEachThatItTouches() throws IOException {
         Set<String> outcomes = new TreeSet<>();
         for (int seed = 0; seed < 300; seed++) {
             Random random = new Random(seed);

@@ -65,7 +65,7 @@ class DamagedHeaderTest {
     }
 
     @Test
-    void itCostsNothingWhereTheDiskDoesNotReadIt() throws IOException {
+    void itCostsNothingWhereItIsUnreadable() throws IOException {
         RecoveredReplica whole = write();
         for (long sequence = 1; sequence <= 3; sequence++) {
             String name = FileNames.segment(sequence);
@@ -75,7 +75,7 @@ class DamagedHeaderTest {
 
     /** A disk's sector may have eight blocks. */
     @Test
-    void withTheBlocksBehindItNoMoreIsLostThanThoseHeld() throws IOException {
+    void withTheBlocksAfterItNoMoreIsLostThanThoseHeld() throws IOException {
         String last;
         try (LogStore store = Samples.open(disk, 1)) {
             for (int i = 0; i < 40; i++) {

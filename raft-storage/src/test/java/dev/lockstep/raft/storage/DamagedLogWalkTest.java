@@ -64,14 +64,14 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void aLogThatBeginsWithItsSecondBatchIsDamaged() throws IOException, Damage {
+    void aLogThatBeginsWithItsSecondBatchIsCorrupt() throws IOException, Damage {
         log = new HandmadeLog();
         log.number(2).batch(replica(), term(1));
         assertThat(onlyDamage().what()).isEqualTo("batch 2 cannot follow batch 0");
     }
 
     @Test
-    void aLogWhoseFirstBatchIsDamagedGoesOnWithTheSecond() throws IOException, Damage {
+    void aLogWhoseFirstBatchIsCorruptContinuesWithTheSecond() throws IOException, Damage {
         log.batch(append(1, 10));
         log.rot(1, 1);
         assertThat(onlyDamage().offset()).isEqualTo(offset(1));
@@ -79,7 +79,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void aTornBatchIsDamageWhereALaterSegmentHoldsSomething() throws IOException, Damage {
+    void aTornBatchIsCorruptionWhereALaterSegmentHoldsSomething() throws IOException, Damage {
         int torn = log.batch(append(1, 900));
         log.blank(1, torn + 1);
         assertThat(walk().unfinished).containsExactly(offset(torn));
@@ -91,7 +91,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void aTornBatchIsDamageWhereNobodyKnowsWhatALaterSegmentHolds() throws IOException, Damage {
+    void aTornBatchIsCorruptionWhereNobodyKnowsWhatALaterSegmentHolds() throws IOException, Damage {
         int torn = log.batch(append(1, 900));
         log.blank(1, torn + 1);
         log.segment(2).segment(3, new UUID(1, 2));
@@ -103,7 +103,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void aTornBatchIsNoDamageWhereTheLaterSegmentsWereNeverUsed() throws IOException, Damage {
+    void aTornBatchIsNoCorruptionWhereTheLaterSegmentsWereNeverUsed() throws IOException, Damage {
         int torn = log.batch(append(1, 900));
         log.blank(1, torn + 1);
         log.segment(2).segment(3);
@@ -113,7 +113,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void theLastBatchIsNamedByItsEndingWhateverItsFirstBlockHolds() throws IOException, Damage {
+    void theLastBatchIsNamedByItsTrailerWhateverItsFirstBlockHolds() throws IOException, Damage {
         int last = log.batch(append(1, 900));
         log.rot(1, last);
         assertThat(onlyDamage().lost()).containsExactly(lost(1));
@@ -121,7 +121,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void ofTwoDamagedBatchesInARowOnlyTheFirstIsNamed() throws IOException, Damage {
+    void ofTwoCorruptBatchesInARowOnlyTheFirstIsNamed() throws IOException, Damage {
         int first = log.batch(append(1, 900));
         int second = log.batch(append(2, 900));
         log.batch(append(3, 10));
@@ -133,7 +133,7 @@ class DamagedLogWalkTest {
     }
 
     @Test
-    void blocksThatMakeNoBatchAreDamageUpToTheNextOne() throws IOException, Damage {
+    void blocksThatMakeNoBatchAreCorruptionUpToTheNextOne() throws IOException, Damage {
         int from = log.next();
         log.emptyBlock(2, true).emptyBlock(0, false);
         log.batch(append(1, 10));

@@ -165,7 +165,7 @@ class DamagedSnapshotTest {
 
     @Tag("slow")
     @Test
-    void withoutAnySnapshotThatIsWholeTheReplicaIsTheMemberThatItWas() throws IOException {
+    void withoutAnySnapshotThatIsIntactTheReplicaIsTheMemberThatItWas() throws IOException {
         CrashDisk whole = disk(false, NEWER);
         UUID incarnation;
         try (LogStore store = Samples.open(disk(false, NEWER), 3)) {
@@ -232,7 +232,7 @@ class DamagedSnapshotTest {
     }
 
     @Test
-    void whereTheLogIsWholeFromTheBeginningNoSnapshotIsNeeded() throws IOException {
+    void whereTheLogIsIntactFromTheBeginningNoSnapshotIsNeeded() throws IOException {
         CrashDisk disk = damaged(disk(false, 0), name(NEWER), flip(3));
         try (LogStore store = Samples.open(disk, 9)) {
             RecoveredReplica replica = store.replica(Samples.GROUP);
@@ -244,7 +244,7 @@ class DamagedSnapshotTest {
 
     /** A state machine's own store may belong to it, and would be taken for one of no use. */
     @Test
-    void oneThatIsNotReadOnceIsNotTakenForNoneThoughTheLogIsWhole() throws IOException {
+    void oneThatIsNotReadOnceIsNotTakenForNoneThoughTheLogIsIntact() throws IOException {
         CrashDisk disk = disk(false, 0);
         try (LogStore store = Samples.open(new UnreadableDisk(disk, name(NEWER), 3), 9)) {
             assertThatThrownBy(() -> store.replica(Samples.GROUP))
@@ -258,7 +258,7 @@ class DamagedSnapshotTest {
 
     @Tag("slow")
     @Test
-    void anOlderOneFromWhichTheLogLeadsOnTakesItsPlace() throws IOException {
+    void anOlderOneFromWhichTheLogContinuesTakesItsPlace() throws IOException {
         int size = bytes(disk(true, OLDER), name(NEWER)).length;
         for (UnaryOperator<byte[]> damage : damages(size)) {
             CrashDisk disk = damaged(disk(true, OLDER), name(NEWER), damage);
@@ -269,7 +269,7 @@ class DamagedSnapshotTest {
     }
 
     @Test
-    void anOlderOneThatIsDamagedHoldsUpNobody() throws IOException {
+    void anOlderOneThatIsCorruptHoldsUpNobody() throws IOException {
         int size = bytes(disk(true, OLDER), name(OLDER)).length;
         for (int at : new int[] {3, 900, size - 1}) {
             CrashDisk disk = damaged(disk(true, OLDER), name(OLDER), flip(at));
@@ -331,7 +331,7 @@ class DamagedSnapshotTest {
     }
 
     @Test
-    void whereBothAreDamagedTheNewerIsNamed() throws IOException {
+    void whereBothAreCorruptTheNewerIsNamed() throws IOException {
         CrashDisk disk = damaged(disk(true, OLDER), name(NEWER), flip(3));
         CrashDisk both = damaged(disk, name(OLDER), flip(3));
         try (LogStore store = Samples.open(both, 9)) {
@@ -340,7 +340,7 @@ class DamagedSnapshotTest {
     }
 
     @Test
-    void theNextSnapshotTakesThePlaceOfTheDamagedOne() throws IOException {
+    void theNextSnapshotTakesThePlaceOfTheCorruptOne() throws IOException {
         CrashDisk disk = damaged(disk(true, OLDER), name(NEWER), flip(900));
         try (LogStore store = Samples.open(disk, 2)) {
             store.replica(Samples.GROUP);

@@ -66,7 +66,7 @@ final class DirectChannelTest {
     }
 
     @Test
-    void theWholeUnitsOfAnAlignedWriteGoPastTheCacheAndItsEndsDoNot(@TempDir Path directory)
+    void theWholeUnitsOfAnAlignedWriteUseDirectIoAndItsEndsDoNot(@TempDir Path directory)
             throws IOException {
         Path path = Files.write(directory.resolve("file"), new byte[FILE_BYTES]);
         try (DirectChannel channel = DirectChannel.open(path)) {
@@ -97,7 +97,7 @@ final class DirectChannelTest {
     }
 
     @Test
-    void aLargeBatchFillsItsLastUnitWhereTheSegmentHasRoomForThat() {
+    void aLargeBatchFillsItsLastUnitWhereTheSegmentHasSpaceForThat() {
         int data = DirectChannel.LEAST_BYTES;
         int exact = sealed(8, data, 9_999).remaining() / Blocks.BYTES;
         assertThat(exact % (UNIT / Blocks.BYTES)).isZero();
@@ -190,7 +190,7 @@ final class DirectChannelTest {
     }
 
     @Test
-    void aFileThatCanNotBeOpenedSoIsWrittenAsEver() {
+    void aFileThatCannotBeOpenedSoIsWrittenAsEver() {
         assertThat(DirectChannel.open(Path.of("/dev/null"))).isNull();
     }
 }

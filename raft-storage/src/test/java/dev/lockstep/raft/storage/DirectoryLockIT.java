@@ -58,7 +58,7 @@ class DirectoryLockIT {
 
     /** Such as another copy of the library, of another class loader. */
     @Test
-    void aRefusalForSomebodyOfThisProcessWhomNobodyKnowsLeavesItsLock() throws Exception {
+    void aRefusalForAForeignHolderInThisProcessLeavesItsLock() throws Exception {
         open().close();
         try (FileChannel channel =
                 FileChannel.open(directory.resolve(DirectoryLock.FILE), StandardOpenOption.WRITE)) {

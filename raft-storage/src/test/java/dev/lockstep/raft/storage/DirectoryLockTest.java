@@ -35,7 +35,7 @@ class DirectoryLockTest {
 
     /** Somebody may try again and again, and whatever was opened can't be closed. */
     @Test
-    void whomSomebodyUnknownOfThisProcessKeepsOutOpensTheFileOnce() throws IOException {
+    void theFileIsOpenedOnceWhenForeignCodeHoldsTheLock() throws IOException {
         Path open = Path.of("/proc/self/fd");
         assumeTrue(Files.isDirectory(open), "no list of open files here");
         DirectoryLock.exclusive(directory).close();

@@ -73,7 +73,7 @@ class DirectorySyncTest {
 
     /** As what a thread of the application left behind that takes a snapshot. */
     @Test
-    void anInterruptOfWhoSyncsEndsNoSync(@TempDir Path directory) throws IOException {
+    void anInterruptOfTheCallerEndsNoSync(@TempDir Path directory) throws IOException {
         FileSystemDisk disk = FileSystemDisk.in(directory);
         Thread.currentThread().interrupt();
         try {

@@ -38,7 +38,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void aCutDropsWhatIsBehindItInMemoryOnTheDiskAndOfTheTerms() {
+    void aCutDropsWhatIsAfterItInMemoryOnTheDiskAndOfTheTerms() {
         addStored(5, 1);
         addStored(6, 1);
         addUnsynced(6);
@@ -54,7 +54,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void aBaseWithinTheLogKeepsWhatIsBehindItAndEachTermOnce() {
+    void aBaseWithinTheLogKeepsWhatIsAfterItAndEachTermOnce() {
         addStored(5, 1);
         addStored(5, 2);
         addStored(6, 3);
@@ -83,7 +83,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void aBaseBehindTheEndLeavesAnEmptyLogThatGoesOnThere() {
+    void aBaseAfterTheEndLeavesAnEmptyLogThatContinuesThere() {
         addStored(5, 1);
         index.moveBase(new LogPosition(8, 40));
         assertThat(index.last()).isEqualTo(new LogPosition(8, 40));
@@ -136,7 +136,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void oneThatIsGivenUpKeepsNothing() {
+    void oneThatIsAbandonedKeepsNothing() {
         addStored(6, 1);
         addUnsynced(6);
         index.giveUp();
@@ -186,7 +186,7 @@ class EntryIndexTest {
     }
 
     @Test
-    void aReadOutsideOfTheLogIsToldWhatItHolds() {
+    void aReadOutsideOfTheLogReportsWhatItHolds() {
         addStored(5, 1);
         addStored(5, 1);
         assertThat(index.select(11, NO_BOUND).stored()).isEqualTo(2);

@@ -103,7 +103,7 @@ class EntryReaderTest {
     }
 
     @Test
-    void aCopyThatStandsBehindItsSuccessorIsFetchedByItself() throws IOException {
+    void aCopyThatStandsAfterItsSuccessorIsFetchedByItself() throws IOException {
         put(FAR + 5000, 900);
         put(FAR, 900);
         assertReads(2);
@@ -126,7 +126,7 @@ class EntryReaderTest {
     }
 
     @Test
-    void whereTheFileEndsIsTold() {
+    void whereTheFileEndsIsReported() {
         put(3 * Blocks.DATA_BYTES, 5000);
         fileBlocks = 5;
         assertThatThrownBy(this::read).hasMessageContaining("the file ends within block 5");

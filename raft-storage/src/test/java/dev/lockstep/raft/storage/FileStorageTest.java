@@ -124,7 +124,7 @@ class FileStorageTest {
     }
 
     @Test
-    void logRollsThroughManySegmentsAndStaysWhole() throws IOException {
+    void logRollsThroughManySegmentsAndStaysIntact() throws IOException {
         List<Entry> written = new ArrayList<>();
         for (int round = 0; round < 3; round++) {
             try (LogStore store = open()) {

@@ -89,7 +89,7 @@ class FlightTest {
 
     /** It would prove that the one before is durable. */
     @Test
-    void behindOneThatFailedNothingIsWritten() {
+    void afterOneThatFailedNothingIsWritten() {
         Flight first = flight(1);
         Flight second = flight(2);
         fails = true;
@@ -114,7 +114,7 @@ class FlightTest {
     }
 
     @Test
-    void whatWasGivenUpIsNotWrittenLater() {
+    void whatWasAbandonedIsNotWrittenLater() {
         Flight flight = flight(1);
         flight.handOver(null, handedOver::add);
         flight.giveUp();
@@ -124,7 +124,7 @@ class FlightTest {
 
     /** Else the next owner of the directory could see it change. */
     @Test
-    void givingUpWaitsForWhatIsBeingWritten() throws InterruptedException {
+    void cancellingWaitsForWhatIsBeingWritten() throws InterruptedException {
         Flight flight = flight(1);
         takesLong = true;
         Thread writer = new Thread(flight);

@@ -49,7 +49,7 @@ class FullDiskOpeningTest {
     }
 
     @Test
-    void aHostStartsOnAFullDiskVotesFromTheReserveAndTakesEntriesWhenThereIsRoom()
+    void aHostStartsOnAFullDiskVotesFromTheReserveAndTakesEntriesWhenThereIsSpace()
             throws IOException {
         fill();
         HostIdentity before = null;
@@ -142,7 +142,7 @@ class FullDiskOpeningTest {
     }
 
     @Test
-    void aFirstStartOnAFullDiskSaysWhatToDoAndLaterGoesOn() throws IOException {
+    void aFirstStartOnAFullDiskSaysWhatToDoAndLaterContinues() throws IOException {
         for (long point = 1; ; point++) {
             CrashDisk filling = new CrashDisk().fullAt(point);
             try (LogStore store = Samples.open(filling, 1)) {

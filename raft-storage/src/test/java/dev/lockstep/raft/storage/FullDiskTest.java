@@ -106,7 +106,7 @@ class FullDiskTest {
 
     /** As tools leave them, or an earlier setting. */
     @Test
-    void aSmallerSegmentThatIsReadyServesWhereThereIsNoRoomForAnOrdinaryOne() throws IOException {
+    void aSmallerSegmentThatIsReadyServesWhereThereIsNoSpaceForAnOrdinaryOne() throws IOException {
         opened().close();
         disk.room(CrashDisk.Room.FOR_NO_MORE);
         LogStore store =
@@ -127,7 +127,7 @@ class FullDiskTest {
     }
 
     @Test
-    void whenThereIsRoomTheSameStoreTakesEntriesAgain() throws IOException {
+    void whenThereIsSpaceTheSameStoreTakesEntriesAgain() throws IOException {
         LogStore store = opened();
         disk.room(CrashDisk.Room.FOR_NO_MORE);
         fill(store);
@@ -169,7 +169,7 @@ class FullDiskTest {
     }
 
     @Test
-    void aBatchForWhichThereWasNoRoomIsWrittenAgainAsItWas() throws IOException {
+    void aBatchForWhichThereWasNoSpaceIsWrittenAgainAsItWas() throws IOException {
         LogStore store = opened();
         store.append(Samples.entries(GROUP, Samples.entry(1, 1, 3000)));
         disk.room(CrashDisk.Room.NONE);

@@ -53,7 +53,7 @@ class LargeCheckpointTest {
     }
 
     @Test
-    void aCrashInTheMidstOfItOnAFullDiskKeepsNoHostFromStarting() throws IOException {
+    void aCrashDuringACheckpointOnAFullDiskKeepsNoHostFromStarting() throws IOException {
         int crashes = 0;
         for (int point = 1; ; point++) {
             CrashDisk rolling = disk.copy().room(CrashDisk.Room.FOR_NO_MORE);
@@ -83,7 +83,7 @@ class LargeCheckpointTest {
     }
 
     @Test
-    void aDiskThatTakesNoWritesInTheMidstOfItStopsNobody() throws IOException {
+    void aDiskThatTakesNoWritesDuringACheckpointStopsNobody() throws IOException {
         try (SharedLog store = open(disk, 2)) {
             disk.room(CrashDisk.Room.NONE);
             assertThatThrownBy(store::beginSegment).isInstanceOf(DiskFullException.class);

@@ -67,7 +67,7 @@ class LogWalkTest {
     }
 
     @Test
-    void everyRecordOfAWholeLogIsTold() throws IOException {
+    void everyRecordOfAWholeLogIsReported() throws IOException {
         Heard heard = walk(whole);
         assertThat(heard.damages).isEmpty();
         assertThat(heard.unfinished).isEmpty();
@@ -81,7 +81,7 @@ class LogWalkTest {
     }
 
     @Test
-    void everyDamagedBlockIsToldWithWhatItHeldAndTheRestIsRead() throws IOException {
+    void everyCorruptBlockIsReportedWithWhatItHeldAndTheRestIsRead() throws IOException {
         int complete = walk(whole).records.size();
         byte[] cut = whole.clone();
         cut[(end - 1) * Blocks.BYTES + 100] ^= 1;
@@ -132,7 +132,7 @@ class LogWalkTest {
     }
 
     @Test
-    void whatACrashLeftIsNoDamage() throws IOException {
+    void whatACrashLeftIsNoCorruption() throws IOException {
         byte[] torn = whole.clone();
         Arrays.fill(torn, (end - 1) * Blocks.BYTES, end * Blocks.BYTES, (byte) 0);
         Heard heard = walk(torn);
@@ -141,7 +141,7 @@ class LogWalkTest {
     }
 
     @Test
-    void aMissingSegmentIsTold() throws IOException {
+    void aMissingSegmentIsReported() throws IOException {
         LogStore store = Samples.open(disk, 6);
         for (int i = 5; i <= 60; i++) {
             store.append(entries(GROUP, entry(3, i, 900)));
@@ -158,7 +158,7 @@ class LogWalkTest {
     }
 
     @Test
-    void aStrayFileWithTheNameOfAFarSegmentIsToldOnce() throws IOException {
+    void aStrayFileWithTheNameOfAFarSegmentIsReportedOnce() throws IOException {
         String stray = FileNames.segment(0xffff_ffffL);
         disk.put(stray, new byte[3]);
         Heard heard = Heard.of(disk, host.incarnation());

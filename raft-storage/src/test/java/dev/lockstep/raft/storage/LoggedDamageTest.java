@@ -55,7 +55,7 @@ class LoggedDamageTest {
     }
 
     @Test
-    void thatManyGroupsBeginAnewIsToldOnce() throws IOException {
+    void thatManyGroupsAreResetIsReportedOnce() throws IOException {
         LogStore store = Samples.open(disk, 1);
         for (int i = 0; i < 10; i++) {
             GroupId group = GroupId.of("g" + i);
@@ -85,7 +85,7 @@ class LoggedDamageTest {
     }
 
     @Test
-    void aDamagedHeaderIsToldWithItsFile() throws IOException {
+    void aCorruptHeaderIsReportedWithItsFile() throws IOException {
         try (LogStore store = Samples.open(disk, 1)) {
             store.replica(GROUP);
         }
@@ -97,7 +97,7 @@ class LoggedDamageTest {
     }
 
     @Test
-    void aDamagedSnapshotIsToldWithItsGroup() throws IOException {
+    void aCorruptSnapshotIsReportedWithItsGroup() throws IOException {
         SnapshotFiles files =
                 new SnapshotFiles(disk, new SnapshotRoom(disk, Samples.SMALL_SEGMENT, () -> false));
         LogPosition position = new LogPosition(1, 7);

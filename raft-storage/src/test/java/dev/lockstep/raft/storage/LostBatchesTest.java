@@ -106,21 +106,21 @@ class LostBatchesTest {
     }
 
     @Test
-    void twoLostBatchesAreEachKnownByTheirOwnEnding() throws IOException, Damage {
+    void twoLostBatchesAreEachKnownByTheirOwnTrailer() throws IOException, Damage {
         int last = writeOverTheSegmentsEnd();
         log.rot(1, last).rot(2, 1);
         assertOnlyTheEntryIsLost(last);
     }
 
     @Test
-    void aLostBatchIsKnownByTheEndingOfTheNextOneThatIsLostToo() throws IOException, Damage {
+    void aLostBatchIsKnownByTheTrailerOfTheNextOneThatIsLostToo() throws IOException, Damage {
         int last = writeOverTheSegmentsEnd();
         log.rot(1, last + 1).rot(2, 1);
         assertOnlyTheEntryIsLost(last + 1);
     }
 
     @Test
-    void twoLostBatchesOfWhichNoEndingIsLeftMayHaveHeldAnything() throws IOException, Damage {
+    void twoLostBatchesOfWhichNoTrailerIsLeftMayHaveHeldAnything() throws IOException, Damage {
         int last = writeOverTheSegmentsEnd();
         log.rot(1, last + 1).rot(2, 1).rot(2, 2);
         try (LogStore store = open(2)) {
@@ -131,7 +131,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void whatTheLastBatchHeldIsKnownWhenItsEndingRotsAfterAnOpenHasSeenIt()
+    void whatTheLastBatchHeldIsKnownWhenItsTrailerBecomesCorruptAfterAnOpenHasSeenIt()
             throws IOException, Damage {
         int last = log.batch(append(GROUP, 1, 600));
         assertThat(log.next() - last).as("blocks").isEqualTo(2);
@@ -160,7 +160,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void theLastBatchIsKnownByItsRecordsWhenOnlyItsEndingRots() throws IOException, Damage {
+    void theLastBatchIsKnownByItsRecordsWhenOnlyItsTrailerBecomesCorrupt() throws IOException, Damage {
         int last = log.batch(append(GROUP, 1, ENDS_WITH_A_BLOCK));
         assertThat(log.next() - last).as("blocks").isEqualTo(2);
         log.rot(1, last + 1);
@@ -175,7 +175,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void whereAnotherBatchMayHaveStoodBehindALostEndingNobodyKnowsWhatWasLost()
+    void whereAnotherBatchMayHaveStoodAfterALostTrailerTheLossIsUnknown()
             throws IOException, Damage {
         int last = log.batch(append(GROUP, 1, ENDS_WITH_A_BLOCK));
         int behind = log.batch(term(OTHER, 2));
@@ -188,7 +188,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void whereTheLostRecordsCannotFollowNobodyKnowsWhatWasLost() throws IOException, Damage {
+    void whereTheLostRecordsCannotFollowTheLossIsUnknown() throws IOException, Damage {
         int lost = log.batch(term(GROUP, 0)); // goes back
         log.batch(append(OTHER, 1, 10));
         log.rot(1, lost);
@@ -200,7 +200,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aRecordWhoseHeadEndsInADamagedBlockIsLostAndTheOneBeforeIsNot()
+    void aRecordWhoseHeadEndsInACorruptBlockIsLostAndTheOneBeforeIsNot()
             throws IOException, Damage {
         int from = log.batch(append(GROUP, 1, ONE_LEFT_OF_A_BLOCK), append(GROUP, 2, 600));
         assertThat(log.next() - from).as("blocks").isEqualTo(3);
@@ -215,7 +215,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aRecordThatChangedBeforeItsBlockWasSealedIsLostWithItsDamagedBatch()
+    void aRecordThatChangedBeforeItsBlockWasSealedIsLostWithItsCorruptBatch()
             throws IOException, Damage {
         int from = log.batch(append(GROUP, 1, 400), append(GROUP, 2, 300), append(GROUP, 3, 300));
         assertThat(log.next() - from).as("blocks").isEqualTo(3);
@@ -230,7 +230,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void ofACheckpointWhoseFirstBatchesAreLostTheRestTellsNotWhichGroupsThereAre()
+    void ofACheckpointWhoseFirstBatchesAreLostTheRestDoesNotShowWhichGroupsThereAre()
             throws IOException, Damage {
         log.segment(2);
         int first = log.batch(replica(GROUP), term(GROUP, 1));
@@ -244,7 +244,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void rotBehindTheLastBatchOfASegmentCostsNothingEvenBeforeHalfACheckpoint()
+    void corruptionAfterTheLastBatchOfASegmentCostsNothingEvenBeforeHalfACheckpoint()
             throws IOException, Damage {
         log.rot(1, HandmadeLog.BLOCKS - 3);
         log.segment(2);
@@ -257,7 +257,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aGroupThatBeginsBehindALostFirstBatchStaysWhatItIs() throws IOException, Damage {
+    void aGroupThatBeginsAfterALostFirstBatchStaysWhatItIs() throws IOException, Damage {
         log = new HandmadeLog();
         int lost = log.batch(replica(GROUP), term(GROUP, 1));
         int torn = log.batch(append(GROUP, 1, 900));
@@ -280,7 +280,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aReplicaThatMayHaveBegunAnewInALostRecordStaysAwayWhenItsOldLogIsReadAgain()
+    void aReplicaThatMayHaveBeenResetInALostRecordStaysAwayWhenItsOldLogIsReadAgain()
             throws IOException, Damage {
         int vote = log.batch(term(GROUP, 5));
         log.batch(append(OTHER, 1, 10));
@@ -365,7 +365,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void behindATornFirstBatchOfASegmentTheLogGoesOnInTheOneBefore() throws IOException, Damage {
+    void afterATornFirstBatchOfASegmentTheLogContinuesInTheOneBefore() throws IOException, Damage {
         log.segment(2);
         int torn = log.batch(replica(GROUP), term(GROUP, 1), append(GROUP, 1, 900));
         log.blank(2, torn + 1);
@@ -383,7 +383,7 @@ class LostBatchesTest {
 
     /** As the power fails within a large write, and an old sector has rotted where none came. */
     @Test
-    void rotInASegmentThatWasNeverUsedMakesNoDamageOfATornBatchBeforeIt()
+    void corruptionInASegmentThatWasNeverUsedMakesNoCorruptionOfATornBatchBeforeIt()
             throws IOException, Damage {
         int torn = log.batch(append(GROUP, 1, 900));
         log.blank(1, torn + 1);
@@ -402,7 +402,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void rotBehindTheLastBatchOfASegmentCostsNothingEvenBeforeATornOne()
+    void corruptionAfterTheLastBatchOfASegmentCostsNothingEvenBeforeATornOne()
             throws IOException, Damage {
         log.rot(1, HandmadeLog.BLOCKS - 3);
         log.segment(2);
@@ -418,7 +418,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aLostBatchBeforeATornOneIsNotTakenForRotWhereNothingWasWritten()
+    void aLostBatchBeforeATornOneIsNotTakenForCorruptionWhereNothingWasWritten()
             throws IOException, Damage {
         int lost = log.batch(append(GROUP, 1, 900));
         log.blank(1, lost).rot(1, lost + 2);
@@ -459,7 +459,7 @@ class LostBatchesTest {
     }
 
     @Test
-    void aLostOnlyBatchOfTheOldestSegmentIsKnownByItsEnding() throws IOException, Damage {
+    void aLostOnlyBatchOfTheOldestSegmentIsKnownByItsTrailer() throws IOException, Damage {
         writeOnlyTheSecondSegment();
         log.rot(2, 1);
         assertKnownByName(1);

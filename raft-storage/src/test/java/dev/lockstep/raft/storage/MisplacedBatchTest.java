@@ -122,7 +122,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void ofSeveralMissingBatchesTheEchoTellsNotAll() throws IOException, Damage {
+    void ofSeveralMissingBatchesTheEchoIsIncomplete() throws IOException, Damage {
         walkWith(next + 2, directory(2), segment);
         assertThat(told().lost()).isEmpty();
         assertThat(told().allNamed()).isFalse();
@@ -137,7 +137,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchThatComesAgainIsDamage() throws IOException, Damage {
+    void aBatchThatComesAgainIsCorruption() throws IOException, Damage {
         walkWith(next - 1, directory(2), segment);
         assertThat(told().what())
                 .isEqualTo("batch " + (next - 1) + " cannot follow batch " + (next - 1));
@@ -145,7 +145,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchThatRepeatsAnotherDirectoryIsDamage() throws IOException, Damage {
+    void aBatchThatRepeatsAnotherDirectoryIsCorruption() throws IOException, Damage {
         walkWith(next, directory(2), segment);
         assertThat(told().what())
                 .isEqualTo("the batch's echo differs from the previous batch's directory");
@@ -153,7 +153,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchOfAnotherSegmentIsDamage() throws IOException, Damage {
+    void aBatchOfAnotherSegmentIsCorruption() throws IOException, Damage {
         SegmentHeader header = segment.header();
         Segment other =
                 new Segment(
@@ -185,7 +185,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aRecordThatIsNotTheListedOneIsDamage() throws IOException {
+    void aRecordThatIsNotTheListedOneIsCorruption() throws IOException {
         changeRecord(RecordHead.BYTES - 1);
         assertThat(told().what()).startsWith("record 1 is ").contains(", but the directory lists ");
         assertThat(told().lost()).isEmpty();

@@ -182,7 +182,7 @@ class MisreadTailTest {
     }
 
     @Test
-    void whatWasNotReadOnceAndIsGivenUpDoesNotComeBack() throws IOException {
+    void whatWasNotReadOnceAndIsAbandonedDoesNotComeBack() throws IOException {
         CrashDisk now = disk.copy().put(FIRST, whole.clone());
         for (int block = tail; block < end; block++) {
             now.flip(FIRST, block * Blocks.BYTES + 200);

@@ -307,7 +307,7 @@ class OpeningTest {
     }
 
     @Test
-    void everyDamagedByteOfTheIdentityIsRefused() throws IOException {
+    void everyCorruptByteOfTheIdentityIsRefused() throws IOException {
         open().close();
         byte[] bytes = disk.bytes(FileNames.IDENTITY);
         for (int at = 0; at < bytes.length; at++) {

@@ -44,7 +44,7 @@ class PaceTest {
 
     /** Of the files of a disk only snapshots that are being made wait. */
     @Test
-    void snapshotsAreWrittenAndProvenAtThePaceAndTheLogIsNot() throws IOException {
+    void snapshotsAreWrittenAndVerifiedAtTheRateLimitAndTheLogIsNot() throws IOException {
         PacedDisk disk = new PacedDisk(new CrashDisk(), pace(1_000));
         ByteBuffer bytes = ByteBuffer.allocate(2_000);
         for (String name : List.of("wal-next.tmp", "identity.tmp")) {
@@ -152,7 +152,7 @@ class PaceTest {
     }
 
     @Test
-    void aPaceBelowNothingIsRefused() throws IOException {
+    void aNegativeRateIsRefused() throws IOException {
         FileStorage storage =
                 FileStorage.on(new CrashDisk(), new Random(1))
                         .withSegmentBytes(Samples.SMALL_SEGMENT);
@@ -172,7 +172,7 @@ class PaceTest {
     }
 
     @Test
-    void whoIsInterruptedDoesNotWait() {
+    void anInterruptedThreadDoesNotWait() {
         Pace pace = pace(1);
         Thread.currentThread().interrupt();
         pace.spent(1_000_000);

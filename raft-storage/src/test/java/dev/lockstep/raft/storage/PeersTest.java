@@ -178,7 +178,7 @@ class PeersTest {
      * rename, and the directory's sync.
      */
     @Test
-    void afterAFailedWriteWhoComesAgainIsTakenOnceItIsDurable() throws IOException {
+    void afterAFailedWriteAReconnectingPeerIsAcceptedOnceItIsDurable() throws IOException {
         for (int which = 1; which <= 5; which++) {
             CrashDisk failing = new CrashDisk();
             LogStore store = Samples.open(failing, 1);
@@ -212,7 +212,7 @@ class PeersTest {
     }
 
     @Test
-    void onAFullDiskAKnownPeerRestartsAndNobodyNewIsTakenUntilThereIsRoom() throws IOException {
+    void onAFullDiskAKnownPeerRestartsAndNobodyNewIsTakenUntilThereIsSpace() throws IOException {
         LogStore store = Samples.open(disk, 1);
         assertTaken(store, start(FIRST, 5));
         disk.room(CrashDisk.Room.FOR_NO_MORE);
@@ -229,7 +229,7 @@ class PeersTest {
 
     /** A power loss would leave some sectors of the old one and some of the new one. */
     @Test
-    void aListOfSeveralSectorsIsNotWrittenOverOnAFullDisk() throws IOException {
+    void aListOfSeveralSectorsIsNotOverwrittenOnAFullDisk() throws IOException {
         LogStore store = Samples.open(disk, 1);
         for (int i = 0; i < 20; i++) {
             assertTaken(store, start("p" + i, new UUID(3, i), 5, 7));
@@ -243,7 +243,7 @@ class PeersTest {
     }
 
     @Test
-    void aDiskThatHangsGathersNoQuestionsForEver() {
+    void aDiskThatHangsGathersNoRequestsForEver() {
         PeerMemory memory = new PeerMemory(disk, PeerTable.EMPTY, writers::add);
         int waiting = 0;
         while (ask(memory, start(FIRST, 5)).isEmpty()) {
@@ -279,7 +279,7 @@ class PeersTest {
     }
 
     @Test
-    void onAReadOnlyDiskWhoHasStartedIsRefusedUntilItIsWritableAndNoLonger() throws IOException {
+    void onAReadOnlyDiskARestartedPeerIsRefusedUntilItIsWritableAndNoLonger() throws IOException {
         LogStore store = Samples.open(disk, 1);
         assertTaken(store, start(FIRST, 5));
         disk.room(CrashDisk.Room.NONE);
@@ -291,7 +291,7 @@ class PeersTest {
     }
 
     @Test
-    void aThreadThatCanNotBeStartedRefusesAndHoldsNothingUp() throws IOException {
+    void aThreadThatCannotBeStartedRefusesAndHoldsNothingUp() throws IOException {
         AtomicBoolean fails = new AtomicBoolean(true);
         PeerMemory memory =
                 new PeerMemory(
@@ -329,7 +329,7 @@ class PeersTest {
     }
 
     @Test
-    void aDamagedFileIsSetAsideAndBegunAnew() throws IOException {
+    void aCorruptFileIsQuarantinedAndRecreated() throws IOException {
         Samples.open(disk, 1).close();
         PeersFile.write(disk, PeerTable.EMPTY.with(start(FIRST, 5)));
         byte[] whole = disk.bytes(PeersFile.NAME);
@@ -355,7 +355,7 @@ class PeersTest {
 
     /** As by a process that has too many files open: the next start may open it. */
     @Test
-    void aFileThatIsNotOpenedIsNotTakenForADamagedOne() throws IOException {
+    void aFileThatIsNotOpenedIsNotTakenForACorruptOne() throws IOException {
         Samples.open(disk, 1).close();
         PeersFile.write(disk, PeerTable.EMPTY.with(start(FIRST, 5)));
         assertThatThrownBy(() -> Samples.open(new Unopened(disk), 2))

@@ -35,7 +35,7 @@ class PoisonTest {
     /** 1 is the batch's write, 2 its sync. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void afterAFailureEveryCallFailsWithItsCauseAndNothingIsTriedAgain(int which)
+    void afterAFailureEveryCallFailsWithItsCauseAndNothingIsRetried(int which)
             throws IOException {
         store.append(entries(GROUP, entry(1, 2, 10)));
         disk.failAt(disk.operations() + which);
@@ -63,7 +63,7 @@ class PoisonTest {
      */
     @ParameterizedTest
     @ValueSource(ints = {5, 6, 7, 8})
-    void aSegmentThatCouldNotBeMadeAheadIsMadeWhenItIsNeeded(int which) throws IOException {
+    void aSegmentThatCouldNotBePreallocatedIsMadeWhenItIsNeeded(int which) throws IOException {
         disk.failAt(disk.operations() + which);
         for (int i = 2; i < 9; i++) {
             store.append(entries(GROUP, entry(1, i, 9000)));
@@ -76,7 +76,7 @@ class PoisonTest {
     }
 
     @Test
-    void aSegmentThatCanNotBeMadeEvenWhenItIsNeededPoisons() throws IOException {
+    void aSegmentThatCannotBeMadeEvenWhenItIsNeededStopsTheLog() throws IOException {
         store.close();
         OpenFilesDisk failing = new OpenFilesDisk(disk);
         store = Samples.open(failing, 2);

@@ -60,7 +60,7 @@ class ProvenSnapshotTest {
     }
 
     @Test
-    void whatIsReadPastTheCacheIsWhatWasWritten(@TempDir Path directory) throws IOException {
+    void whatIsReadWithDirectIoIsWhatWasWritten(@TempDir Path directory) throws IOException {
         Random random = new Random(3);
         for (int size : new int[] {1, 511, 4095, 4096, 4097, 262_144, 300_001, 1_000_000}) {
             byte[] content = new byte[size];
@@ -85,7 +85,7 @@ class ProvenSnapshotTest {
 
     /** Through the cache it would look whole. */
     @Test
-    void aReadPastTheCacheThatFailsWhereOthersHaveWorkedIsTheDisksFailure(@TempDir Path directory)
+    void aReadWithDirectIoThatFailsWhereOthersHaveWorkedIsTheDisksFailure(@TempDir Path directory)
             throws IOException {
         Path path = Files.write(directory.resolve("file"), new byte[10]);
         FileChannel broken = FileChannel.open(path);
@@ -97,7 +97,7 @@ class ProvenSnapshotTest {
 
     /** It reads this file from memory only, as others would read one that the disk has lost. */
     @Test
-    void evenTheFirstProofAfterAStartIsNoneWhereOnlyMemoryAnswers(@TempDir Path directory)
+    void evenTheFirstVerificationAfterAStartIsNoneWhereOnlyMemoryAnswers(@TempDir Path directory)
             throws IOException {
         Path inMemory = Path.of("/proc/version");
         assumeTrue(Files.exists(inMemory), "no file that can't be read past the cache");
@@ -117,7 +117,7 @@ class ProvenSnapshotTest {
     }
 
     @Test
-    void aFileThatCanNotBeReadPastTheCacheIsReadAsOthersAre(@TempDir Path directory)
+    void aFileThatCannotBeReadWithDirectIoIsReadAsOthersAre(@TempDir Path directory)
             throws IOException {
         assertThat(UncachedFile.open(directory.resolve("none"), false)).isNull();
         assertThatThrownBy(() -> FileSystemDisk.in(directory).openToProve("none"))

@@ -66,7 +66,7 @@ class ReadAheadTest {
     }
 
     @Test
-    void whoAsksForAnotherPlaceOrAnotherFileGetsThat() throws IOException {
+    void readsFollowAChangeOfOffsetOrFile() throws IOException {
         byte[] a = fill("a", 5 * CHUNK);
         byte[] b = fill("b", 4 * CHUNK);
         ReadAhead ahead = new ReadAhead(file("a"), 1, CHUNK, Runnable::run);
@@ -81,7 +81,7 @@ class ReadAheadTest {
     }
 
     @Test
-    void whatCanNotBeFetchedAheadFailsWhenItIsWantedAndNotBefore() throws IOException {
+    void whatCannotBeFetchedAheadFailsWhenItIsWantedAndNotBefore() throws IOException {
         byte[] bytes = fill("a", 3 * CHUNK);
         ReadAhead ahead =
                 new ReadAhead(
@@ -102,7 +102,7 @@ class ReadAheadTest {
     }
 
     @Test
-    void anErrorOfTheOneWhoFetchesIsTheReadersError() throws IOException {
+    void anErrorOfThePrefetcherIsTheReadersError() throws IOException {
         fill("a", 2 * CHUNK);
         Disk.File broken =
                 new DelegatingDisk.File() {

@@ -145,7 +145,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aSecondVoteIsFoundBehindALostRecordOfTheSameTerm() throws Damage, StorageException {
+    void aSecondVoteIsFoundAfterALostRecordOfTheSameTerm() throws Damage, StorageException {
         tell(replicaRecord(writer));
         tell(vote(3, "n2"));
         lose(vote(3, "n2"));
@@ -153,7 +153,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aLostFoundingIsMadeGoodByALaterOne() throws Damage, StorageException {
+    void aLostBootstrapRecordIsRepairedByALaterOne() throws Damage, StorageException {
         tell(replicaRecord(writer));
         lose(new RecordDraft().founding(KEY, founding(false)));
         assertThat(fatal()).isEqualTo(ROT);
@@ -217,7 +217,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aBaseBehindTheLogIsDamage() throws Damage, StorageException {
+    void aBaseAfterTheLogIsCorruption() throws Damage, StorageException {
         tellTwoEntries();
         assertThatThrownBy(() -> tell(new RecordDraft().base(KEY, new LogPosition(1, 3))))
                 .isInstanceOf(Damage.class)
@@ -318,7 +318,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aReplicaRecordOfEntriesThatNobodyWroteIsDamage() {
+    void aReplicaRecordOfEntriesThatNobodyWroteIsCorruption() {
         appended(1, 1);
         assertThatThrownBy(() -> tell(replicaRecord(writer)))
                 .isInstanceOf(Damage.class)
@@ -326,7 +326,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aLaterTimestampThanAnyEntrysIsDamageUnlessEntriesAreLost()
+    void aLaterTimestampThanAnyEntrysIsCorruptionUnlessEntriesAreLost()
             throws Damage, StorageException {
         tellTwoEntries();
         RecordDraft third = appended(1, 3);
@@ -347,7 +347,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aGroupOfWhichALaterCheckpointKnowsTheKeyOnlyIsGivenUpWithItsEntries()
+    void aGroupOfWhichALaterCheckpointKnowsTheKeyOnlyIsAbandonedWithItsEntries()
             throws Damage, StorageException {
         tellTwoEntries();
         in(2);
@@ -429,7 +429,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aReplicaThatMayHaveBegunAnewInALostRecordDoesNotComeBackAsWhatItWas()
+    void aReplicaThatMayHaveBeenResetInALostRecordDoesNotComeBackAsWhatItWas()
             throws Damage, StorageException {
         tellTwoEntries();
         in(2);
@@ -449,7 +449,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aReplicaOfWhichTheCheckpointAfterDamageTellsGoesOnThoughAnEarlierOneLostIt()
+    void aReplicaOfWhichTheCheckpointAfterCorruptionReportsContinuesThoughAnEarlierOneLostIt()
             throws Damage, StorageException {
         tellTwoEntries();
         in(2);
@@ -461,7 +461,7 @@ class RebuildingTest {
     }
 
     @Test
-    void theEntriesOfAReplicaThatBeganAnewAreNeededNoMore() throws Damage, StorageException {
+    void theEntriesOfAReplicaThatWasResetAreNeededNoMore() throws Damage, StorageException {
         tellTwoEntries();
         in(2);
         ReplicaLog anew = Samples.replicaLog(GROUP, 2);
@@ -487,7 +487,7 @@ class RebuildingTest {
     }
 
     @Test
-    void aRemovalThatNobodyKnowsOfIsToldByTheNextCheckpoint() throws Damage, StorageException {
+    void aRemovalThatNobodyKnowsOfIsReportedByTheNextCheckpoint() throws Damage, StorageException {
         tellTwoEntries();
         rebuilding.lostUnknown(ROT);
         in(2);

@@ -88,7 +88,7 @@ class RecoveredTailTest {
      * next batch may end right before it.
      */
     @Test
-    void whatMarksAnUnfinishedWipingIsNoDamageBehindTheNextBatch() throws IOException {
+    void whatMarksAnUnfinishedWipingIsNoCorruptionAfterTheNextBatch() throws IOException {
         int mark = UnreadableDisk.PAGE_BYTES / Blocks.BYTES; // no zeros are written behind a page
         Entry next = Samples.entry(1, 1, (mark - FIRST_TORN) * Blocks.DATA_BYTES - 400);
         for (int which = 1; ; which++) {
@@ -186,7 +186,7 @@ class RecoveredTailTest {
 
     /** A disk takes such a page again when it is written as a whole. */
     @Test
-    void aPageThatTheDiskDoesNotReadWhereNothingWasWrittenStopsNeitherTheOpenNorTheLog()
+    void aPageThatCannotBeReadWhereNothingWasWrittenStopsNeitherTheOpenNorTheLog()
             throws IOException {
         CrashDisk disk = new CrashDisk();
         try (LogStore store = Samples.open(disk, 1)) {
@@ -257,7 +257,7 @@ class RecoveredTailTest {
     }
 
     @Test
-    void aBatchThatIsLargerThanAnyBufferIsRecoveredOrCutAndNothingBehindIt() throws IOException {
+    void aBatchThatIsLargerThanAnyBufferIsRecoveredOrCutAndNothingAfterIt() throws IOException {
         CrashDisk disk = new CrashDisk();
         Entry large = Samples.entry(1, 1, 5 << 20);
         try (LogStore store = Samples.open(disk, 1)) {

@@ -97,7 +97,7 @@ class RecyclingTest {
     }
 
     @Test
-    void aDamagedHeaderCostsNothingWhetherTheSegmentIsUsedYetOrNot() throws IOException {
+    void aCorruptHeaderCostsNothingWhetherTheSegmentIsUsedYetOrNot() throws IOException {
         int unused = 0;
         for (int seed = 1; seed <= 30; seed++) {
             Random random = new Random(seed);
@@ -210,7 +210,7 @@ class RecyclingTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void damageOfASegmentThatIsNotNeededAnyMoreIsNotThatOfALaterOne(boolean isShortened)
+    void corruptionOfASegmentThatIsNotNeededAnyMoreIsNotThatOfALaterOne(boolean isShortened)
             throws IOException {
         LogStore store = open(disk, 1);
         append(store, 20);
@@ -236,7 +236,7 @@ class RecyclingTest {
     }
 
     @Test
-    void aFileThatHasRottedWhereNothingWasWrittenBecomesNoSegmentAgain() throws IOException {
+    void aFileThatIsCorruptWhereNothingWasWrittenBecomesNoSegmentAgain() throws IOException {
         LogStore store = open(disk, 1);
         append(store, 5);
         store.append(

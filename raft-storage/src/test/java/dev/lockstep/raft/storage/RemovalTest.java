@@ -192,7 +192,7 @@ class RemovalTest {
     }
 
     @Test
-    void whoHasPromisedNothingStaysWhoItWasAndIsNotListed() throws IOException {
+    void aBlankReplicaKeepsItsIncarnationAndIsNotListed() throws IOException {
         try (LogStore store = Samples.open(disk, 1)) {
             ReplicaId made = store.replica(GONE).id();
             assertThat(store.replicas()).isEmpty();
@@ -205,7 +205,7 @@ class RemovalTest {
     }
 
     @Test
-    void whereThereIsNoRoomItIsRemovedWithTheNextSync() throws IOException {
+    void whereThereIsNoSpaceItIsRemovedWithTheNextSync() throws IOException {
         try (LogStore store = Samples.open(disk, 1)) {
             fill(store);
             ReplicaId before = store.replica(GONE).id();
@@ -309,7 +309,7 @@ class RemovalTest {
 
     /** Whatever block rots, what the group's next replica has of a state is kept, if only aside. */
     @Test
-    void noDamageErasesTheSnapshotsOfTheReplicaThatCameAfterARemovedOne() throws IOException {
+    void noCorruptionErasesTheSnapshotsOfTheReplicaThatCameAfterARemovedOne() throws IOException {
         try (LogStore store = Samples.open(disk, 1)) {
             fill(store);
             store.remove(GONE);
@@ -333,7 +333,7 @@ class RemovalTest {
 
     /** Whatever block rots, the replica that was removed votes for nobody again. */
     @Test
-    void noDamageBringsARemovedReplicaBack() throws IOException {
+    void noCorruptionBringsARemovedReplicaBack() throws IOException {
         Run run = new Run();
         run.on(disk);
         int opened = 0;

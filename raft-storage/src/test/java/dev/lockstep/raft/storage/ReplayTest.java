@@ -52,7 +52,7 @@ class ReplayTest {
 
     @ParameterizedTest
     @MethodSource("impossible")
-    void recordThatCannotFollowIsDamage(UnaryOperator<RecordDraft> record) throws IOException {
+    void recordThatCannotFollowIsCorruption(UnaryOperator<RecordDraft> record) throws IOException {
         CrashDisk disk = new CrashDisk();
         HostIdentity identity;
         try (LogStore store = Samples.open(disk, 1)) {
@@ -74,7 +74,7 @@ class ReplayTest {
     }
 
     @Test
-    void logWithEntriesButWithoutHardStateIsDamage() throws IOException {
+    void logWithEntriesButWithoutHardStateIsCorruption() throws IOException {
         CrashDisk disk = new CrashDisk();
         HostIdentity identity;
         try (LogStore store = Samples.open(disk, 1)) {

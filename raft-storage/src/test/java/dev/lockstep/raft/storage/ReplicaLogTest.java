@@ -66,7 +66,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void configurationsThatAreStillHeldBehindTheBaseAreTakenOver() {
+    void configurationsThatAreStillHeldAfterTheBaseAreTakenOver() {
         addConfigurations(log, 5);
         EntryIndex told =
                 new EntryIndex(
@@ -81,7 +81,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void whatACutDropsIsNotDoubtedWhenItIsWrittenAgain() {
+    void whatACutDropsIsNotLostWhenItIsWrittenAgain() {
         addConfigurations(log, 3);
         Loss loss = new Loss(Fault.Code.LOG_CORRUPT, "test", false);
         for (int i = 2; i <= 3; i++) {
@@ -121,7 +121,7 @@ class ReplicaLogTest {
     }
 
     @Test
-    void aBaseIsHeldOrLiesBehindAnEmptyLog() {
+    void aBaseIsHeldOrLiesAfterAnEmptyLog() {
         LogPosition base = new LogPosition(1, 7);
         ReplicaLog behind = emptyBehind(base);
         assertThat(behind.refusal(base, base)).isNull();

@@ -25,7 +25,7 @@ class ReplicaRecordTest {
     }
 
     @Test
-    void aLogOfMoreEntriesThanAnyIndexHoldsIsDamage() throws Damage {
+    void aLogOfMoreEntriesThanAnyIndexHoldsIsCorruption() throws Damage {
         for (long last : new long[] {1_000_000, 1_500_000_000}) {
             assertThat(read(last).last()).isEqualTo(new LogPosition(2, last));
         }

@@ -129,7 +129,7 @@ class SegmentMakerTest {
     }
 
     @Test
-    void aSpareFileForWhichThereWasNoRoomInTheDirectoryIsTriedAgain() throws IOException {
+    void aSpareFileForWhichThereWasNoSpaceInTheDirectoryIsRetried() throws IOException {
         Segment first = taken(1);
         supply.free(first, true);
         opened.refuse(OpenFilesDisk.Change.RENAME, new DiskFullException("no room to rename"));
@@ -155,7 +155,7 @@ class SegmentMakerTest {
     }
 
     @Test
-    void whereNoThreadCanBeStartedWhoNeedsTheSegmentMakesIt() throws IOException {
+    void whereNoThreadCanBeStartedTheWriterCreatesTheSegment() throws IOException {
         SegmentSupply alone =
                 new SegmentSupply(
                         maker,
@@ -177,7 +177,7 @@ class SegmentMakerTest {
 
     /** As where its disk didn't read it any more, and a copy has other bytes for that. */
     @Test
-    void whatRottedInTheFirstPageOfASpareFileIsNoDamageOfTheNextSegment() throws IOException {
+    void whatWasCorruptedInTheFirstPageOfASpareFileIsNoCorruptionOfTheNextSegment() throws IOException {
         Segment first = taken(1);
         supply.free(first, true);
         try (Disk.File spare = disk.open(Spares.name(1))) {
@@ -191,7 +191,7 @@ class SegmentMakerTest {
 
     /** A second sync of the same one would say nothing of what the first failed to write. */
     @Test
-    void aSpareFileThatFailedIsNotUsedAgain() throws IOException {
+    void aSpareFileThatFailedIsNotReused() throws IOException {
         Segment first = taken(1);
         Segment second = taken(2);
         supply.free(first, true);
@@ -205,7 +205,7 @@ class SegmentMakerTest {
     }
 
     @Test
-    void aLargerSegmentIsOnlyTriedAgainWhereItSeemsToFit() throws IOException {
+    void aLargerSegmentIsOnlyRetriedWhereItSeemsToFit() throws IOException {
         List<Long> usable = new ArrayList<>(List.of((BLOCKS + 5L) * Blocks.BYTES));
         record Changing(CrashDisk disk, List<Long> usable) implements DelegatingDisk {
             @Override
@@ -234,7 +234,7 @@ class SegmentMakerTest {
     }
 
     @Test
-    void anOrdinarySegmentIsTriedAgainWithoutAskingForTheRoomOfALargerOne() throws IOException {
+    void anOrdinarySegmentIsRetriedWithoutAskingForTheSpaceOfALargerOne() throws IOException {
         SegmentMaker tight = new SegmentMaker(new Sized(disk, 0), new UUID(1, 2));
         SegmentSupply tightSupply =
                 new SegmentSupply(tight, spares, BLOCKS, new Random(1), Runnable::run);

@@ -33,7 +33,7 @@ class SegmentReaderTest {
     }
 
     @Test
-    void aSectorThatTheDiskDoesNotReadCostsNoOther() throws IOException {
+    void aSectorThatCannotBeReadCostsNoOther() throws IOException {
         SegmentReader reader = new SegmentReader(segment(1), Runnable::run);
         for (int block = 1; block < BLOCKS; block++) {
             boolean is = block == UNREADABLE;
@@ -46,7 +46,7 @@ class SegmentReaderTest {
     }
 
     @Test
-    void whatIsDamagedInAnotherSegmentIsNotTakenForUnreadable() throws IOException {
+    void whatIsCorruptInAnotherSegmentIsNotTakenForUnreadable() throws IOException {
         SegmentReader reader = new SegmentReader(segment(1), Runnable::run);
         assertThat(reader.isUnreadable(UNREADABLE)).isTrue();
         disk.flip(FileNames.segment(2), UNREADABLE * Blocks.BYTES + 100);

@@ -45,14 +45,14 @@ class SegmentTest {
     }
 
     @Test
-    void aSegmentOfWhichNothingButADamagedHeaderIsLeftMayHaveHeldAnything() throws IOException {
+    void aSegmentOfWhichNothingButACorruptHeaderIsLeftMayHaveHeldAnything() throws IOException {
         byte[] bytes = log.rot(1, 0).disk().bytes(FileNames.segment(1));
         log.disk().put(FileNames.segment(1), Arrays.copyOf(bytes, Blocks.BYTES + 100));
         assertThat(stateOf(log.disk())).isEqualTo(Segment.State.LOST);
     }
 
     @Test
-    void aSegmentThatTheDiskDoesNotReadAtAllMayHaveHeldAnything() throws IOException {
+    void aSegmentThatCannotBeReadAtAllMayHaveHeldAnything() throws IOException {
         assertThat(stateOf(new DeadDisk(log.disk()))).isEqualTo(Segment.State.UNREADABLE);
     }
 

@@ -49,7 +49,7 @@ class SegmentsTest {
     }
 
     @Test
-    void aFileThatIsDamagedOrShorterThanItWasIsNotUsedAgain() throws IOException {
+    void aFileThatIsCorruptOrShorterThanItWasIsNotReused() throws IOException {
         Segments segments = new Segments(List.of(segment(1), segment(2, 31), segment(3)));
         segments.foundDamage(1);
         assertThat(segments.removeFirst()).as("damaged").isFalse();

@@ -70,7 +70,7 @@ class SnapshotAheadTest {
     }
 
     @Test
-    void aLogThatEndsBeforeItGoesOnBehindIt() throws IOException {
+    void aLogThatEndsBeforeItContinuesAfterIt() throws IOException {
         publish(written(10, 0), at(3, 20));
         assertGoesOnBehind(disk, at(3, 20));
     }
@@ -94,14 +94,14 @@ class SnapshotAheadTest {
     }
 
     @Test
-    void aLogWithoutEntriesGoesOnBehindIt() throws IOException {
+    void aLogWithoutEntriesContinuesAfterIt() throws IOException {
         publish(written(5, 5), at(3, 8));
         assertGoesOnBehind(disk, at(3, 8));
     }
 
     /** Whoever asks for the replica builds on it, so a crash may not bring the old log back. */
     @Test
-    void thatTheLogGoesOnBehindItIsDurableBeforeAnybodyIsToldOfIt() throws IOException {
+    void thatTheLogContinuesAfterItIsDurableBeforeItIsReported() throws IOException {
         publish(written(10, 0), at(3, 20));
         LogStore store = Samples.open(disk, 2);
         store.replica(GROUP);
@@ -138,7 +138,7 @@ class SnapshotAheadTest {
     }
 
     @Test
-    void aSnapshotStandsForTheDamagedEntriesUpToItAndForNoOthers() throws IOException {
+    void aSnapshotStandsForTheCorruptEntriesUpToItAndForNoOthers() throws IOException {
         LogStore store = damaged(at(3, 5), 2, 5, 7);
         RecoveredReplica found = store.replica(GROUP);
         assertThat(found.base()).isEqualTo(at(3, 5));
@@ -155,7 +155,7 @@ class SnapshotAheadTest {
     }
 
     @Test
-    void onlyWhatIsDamagedAndWhatStandsBeforeItIsDroppedForASnapshot() throws IOException {
+    void onlyWhatIsCorruptAndWhatStandsBeforeItIsDroppedForASnapshot() throws IOException {
         try (LogStore store = damaged(at(3, 5), 2)) {
             RecoveredReplica found = store.replica(GROUP);
             assertThat(found.base()).isEqualTo(at(3, 2));
@@ -165,7 +165,7 @@ class SnapshotAheadTest {
     }
 
     @Test
-    void aCopyOfADamagedConfigurationIsKnownAsThat() throws IOException {
+    void aCopyOfACorruptConfigurationIsKnownAsThat() throws IOException {
         Entry configuration =
                 new Entry(3, 4, EntryKind.CONFIGURATION, 5, Payload.of("who are its members"));
         LogStore store = written(3, 0);

@@ -63,7 +63,7 @@ class SnapshotCrashTest {
     }
 
     @Test
-    void atEveryPointTheNewestSnapshotIsWholeAndTheLogLeadsOnFromIt() throws IOException {
+    void atEveryPointTheNewestSnapshotIsIntactAndTheLogContinuesFromIt() throws IOException {
         CrashDisk whole = new CrashDisk();
         workload(whole);
         long points = whole.operations();
@@ -83,7 +83,7 @@ class SnapshotCrashTest {
      * What a first crash left may have to be mended at the open, and that may be cut short, too.
      */
     @Test
-    void aCrashWhileReopeningBehindASnapshotIsSurvivedToo() throws IOException {
+    void aCrashWhileReopeningAfterASnapshotIsSurvivedToo() throws IOException {
         CrashDisk whole = new CrashDisk();
         workload(whole);
         int runs = 0;

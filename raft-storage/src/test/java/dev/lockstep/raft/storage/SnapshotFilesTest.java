@@ -152,7 +152,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void whatWasFetchedOfASnapshotThatIsNotNeededTakesNoRoom() throws IOException {
+    void whatWasFetchedOfASnapshotThatIsNotNeededTakesNoSpace() throws IOException {
         Source source = new Source(9);
         fetch(source, 0, 2 * CHUNK);
         files.abandon(GROUP);
@@ -165,7 +165,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void closingGivesUpAFetchThatIsUnderWay() throws IOException {
+    void closingCancelsAFetchThatIsUnderWay() throws IOException {
         fetch(new Source(9), 0, CHUNK);
         assertThat(opened.openFiles()).isNotEmpty();
         files.close();
@@ -173,7 +173,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void aStateThatCanNotBeWrittenLeavesNothingAndBothFailuresAreTold() {
+    void aStateThatCannotBeWrittenLeavesNothingAndBothFailuresAreReported() {
         IOException no = new IOException("the state machine failed");
         SnapshotStore.Content failing =
                 out -> {
@@ -302,7 +302,7 @@ class SnapshotFilesTest {
     }
 
     @Test
-    void whatIsSetAsideIsKeptUnderAnotherNameDurably() throws IOException {
+    void whatIsQuarantinedIsKeptUnderAnotherNameDurably() throws IOException {
         SnapshotId id = write(files, GROUP, new LogPosition(1, 30));
         SnapshotId other = write(files, OTHER, new LogPosition(1, 31));
         String name = SnapshotName.published(GROUP, id.position());

@@ -79,7 +79,7 @@ class SnapshotRoomTest {
     }
 
     @Test
-    void oneForWhichTheRoomIsGoneMeanwhileEndsAndIsRemoved() throws IOException {
+    void oneForWhichTheSpaceIsGoneMeanwhileEndsAndIsRemoved() throws IOException {
         SnapshotId id = new SnapshotId(POSITION, 20_000, 7);
         capacity = 20_000;
         receive(id, 0, 5000);
@@ -90,7 +90,7 @@ class SnapshotRoomTest {
     }
 
     @Test
-    void oneOfUnknownSizeLeavesTheLogItsRoomUnlessThatHasNoneOrMakesNone() throws IOException {
+    void oneOfUnknownSizeLeavesTheLogItsSpaceUnlessThatHasNoneOrMakesNone() throws IOException {
         capacity = KEPT + 100_000;
         assertThat(write(90_000).bytes()).isGreaterThan(90_000);
         files.delete(GROUP, POSITION);
@@ -109,7 +109,7 @@ class SnapshotRoomTest {
 
     /** Else the log would take that room, since nothing is cut, and then there is none for it. */
     @Test
-    void oneThatFitsAsTheLastOneDidMayTakeTheLogsRoom() throws IOException {
+    void oneThatFitsAsTheLastOneDidMayTakeTheLogsSpace() throws IOException {
         capacity = KEPT + 100_000;
         long last = write(90_000).bytes();
         capacity = last + 100_000;

@@ -87,7 +87,7 @@ class StorageInspectionTest {
     }
 
     @Test
-    void whereReplicasCanNotMoveInTheDirectoryIsFreeAgain() throws IOException {
+    void whereReplicasCannotMoveInTheDirectoryIsFreeAgain() throws IOException {
         Samples.open(disk, 1).close();
         FileStorage place =
                 FileStorage.on(disk, new Random(3)).withSegmentBytes(Samples.SMALL_SEGMENT);

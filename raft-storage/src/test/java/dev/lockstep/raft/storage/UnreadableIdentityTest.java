@@ -30,7 +30,7 @@ class UnreadableIdentityTest {
     }
 
     @Test
-    void anIdentityThatTheDiskDoesNotReadIsNamedAndReadTheNextTime() throws IOException {
+    void anIdentityThatCannotBeReadIsNamedAndReadTheNextTime() throws IOException {
         Samples.open(disk, 1).close();
         long operations = disk.operations();
         assertThatThrownBy(() -> Samples.open(new WithoutIdentity(disk), 2))

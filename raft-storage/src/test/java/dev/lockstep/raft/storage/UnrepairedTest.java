@@ -97,7 +97,7 @@ class UnrepairedTest {
     }
 
     @Test
-    void theOtherGroupsGoOnAndItIsStillKnownByItsPosition() throws IOException {
+    void theOtherGroupsContinueAndItIsStillKnownByItsPosition() throws IOException {
         disk.flip(FileNames.segment(1), offset);
         byte[] evidence = rotten(disk.bytes(FileNames.segment(1)));
         try (LogStore store = open(disk, 2)) {
@@ -132,7 +132,7 @@ class UnrepairedTest {
     }
 
     @Test
-    void whileThereIsRoomItStaysSinceALaterOpenMayReadIt() throws IOException {
+    void whileThereIsSpaceItStaysSinceALaterOpenMayReadIt() throws IOException {
         long block = (long) offset / Blocks.BYTES * Blocks.BYTES;
         try (LogStore store = open(new UnreadableDisk(disk, FileNames.segment(1), block), 2)) {
             assertOnlyTheSecondIsLost(store);
@@ -145,7 +145,7 @@ class UnrepairedTest {
     }
 
     @Test
-    void whatRotsWhileTheLogIsOpenDoesNotFillItEither() throws IOException {
+    void whatBecomesCorruptWhileTheLogIsOpenDoesNotFillItEither() throws IOException {
         try (LogStore store = open(disk, 2)) {
             disk.flip(FileNames.segment(1), offset);
             Set<GroupId> asked = new HashSet<>();
@@ -167,7 +167,7 @@ class UnrepairedTest {
 
     /** A full log takes no proposals, so no new segment comes that would have it looked through. */
     @Test
-    void aLogThatIsFullForWhatRottedIsFreedThoughNothingMoreIsWritten() throws IOException {
+    void aLogThatIsFullForWhatWasCorruptedIsFreedThoughNothingMoreIsWritten() throws IOException {
         try (LogStore store = open(disk, 2)) {
             disk.flip(FileNames.segment(1), offset);
             while (!store.isFull()) {
