@@ -4,24 +4,20 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 
 /**
- * Builds the current batch in its on-disk layout: header, records, zero padding and then, ending with the last block, the previous batch's directory, this batch's directory and the footer. Blocks have the same alignment in memory as in the file, as {@link DirectChannel} requires.
+ * Builds the current batch in its on-disk layout: header, records, zero padding and then, ending
+ * with the last block, the previous batch's directory, this batch's directory and the footer.
+ * Blocks have the same alignment in memory as in the file, as {@link DirectChannel} requires.
  */
 final class BatchBuffer {
     private static final int FIRST_BLOCKS = 256;
 
-    /**
-     * From this size on, padding costs less than writing a page twice.
-     */
+    /** From this size on, padding costs less than writing a page twice. */
     static final int LEAST_PADDED_BYTES = 32 << 10;
 
-    /**
-     * A buffer that grew beyond this size for one large record is not reused.
-     */
+    /** A buffer that grew beyond this size for one large record is not reused. */
     private static final int MOST_KEPT_BYTES = 17 << 20;
 
-    /**
-     * At most two batches are in flight while a third is filled.
-     */
+    /** At most two batches are in flight while a third is filled. */
     private static final int MOST_SPARE = 2;
 
     private static final int UNIT_BYTES = DirectChannel.MOST_UNIT_BYTES;
@@ -29,14 +25,10 @@ final class BatchBuffer {
 
     private ByteBuffer memory = allocate(FIRST_BLOCKS);
 
-    /**
-     * Whether {@link #memory} holds a sealed batch.
-     */
+    /** Whether {@link #memory} holds a sealed batch. */
     private boolean isTaken;
 
-    /**
-     * The buffers of sealed batches that are not yet durable, oldest first.
-     */
+    /** The buffers of sealed batches that are not yet durable, oldest first. */
     private final ArrayDeque<ByteBuffer> taken = new ArrayDeque<>(MOST_SPARE);
 
     private final ArrayDeque<ByteBuffer> spare = new ArrayDeque<>(MOST_SPARE);
@@ -61,23 +53,17 @@ final class BatchBuffer {
         return records == 0;
     }
 
-    /**
-     * Returns the current size of the batch, without page padding.
-     */
+    /** Returns the current size of the batch, without page padding. */
     int bytes() {
         return isEmpty() ? 0 : blocks(dataEnd, directory.bytes()) * Blocks.BYTES;
     }
 
-    /**
-     * Returns the number of blocks that the batch would occupy with the record added.
-     */
+    /** Returns the number of blocks that the batch would occupy with the record added. */
     int blocksWith(RecordDraft record) {
         return blocks(dataEnd + record.length(), directory.bytesWith(record));
     }
 
-    /**
-     * A directory that the next batch does not echo never shares a block with a record.
-     */
+    /** A directory that the next batch does not echo never shares a block with a record. */
     private int blocks(int recordsEnd, int directoryBytes) {
         int ending = directory.echoBytes() + directoryBytes + BatchHead.FOOT_BYTES;
         return BatchDirectory.isEchoed(directoryBytes)
@@ -85,9 +71,7 @@ final class BatchBuffer {
                 : Blocks.needed(recordsEnd) + Blocks.needed(ending);
     }
 
-    /**
-     * Adds a record and returns its offset in the batch's data.
-     */
+    /** Adds a record and returns its offset in the batch's data. */
     int add(RecordDraft record) {
         if (isTaken) {
             memory = spare.isEmpty() ? allocate(FIRST_BLOCKS) : spare.pop();
@@ -105,7 +89,9 @@ final class BatchBuffer {
 
     /**
      * Completes the batch for its location in the segment.
-     * @return its blocks, valid until {@link #written}; {@link #zerosBehind} blank blocks follow the buffer's limit
+     *
+     * @return its blocks, valid until {@link #written}; {@link #zerosBehind} blank blocks follow
+     *     the buffer's limit
      */
     ByteBuffer seal(Segment segment, long number, BatchPlace previous) {
         int count = wholeUnits(blocks(dataEnd, directory.bytes()), segment);
@@ -139,7 +125,8 @@ final class BatchBuffer {
     }
 
     /**
-     * Pads a large batch to a page boundary. A page shared by two batches is written twice, and direct I/O accepts only whole pages.
+     * Pads a large batch to a page boundary. A page shared by two batches is written twice, and
+     * direct I/O accepts only whole pages.
      */
     private int wholeUnits(int count, Segment segment) {
         int end = (firstBlock + count + UNIT_BLOCKS - 1) / UNIT_BLOCKS * UNIT_BLOCKS;
@@ -148,7 +135,9 @@ final class BatchBuffer {
     }
 
     /**
-     * Returns the number of blank blocks to write after a batch, up to the end of a page that this batch is the first to touch. The kernel reads a page before a partial write, so an unreadable page would otherwise fail the log although it holds no data yet.
+     * Returns the number of blank blocks to write after a batch, up to the end of a page that this
+     * batch is the first to touch. The kernel reads a page before a partial write, so an unreadable
+     * page would otherwise fail the log although it holds no data yet.
      */
     static int zerosBehind(int firstBlock, int count, Segment segment) {
         int end = firstBlock + count;
@@ -157,9 +146,7 @@ final class BatchBuffer {
         return isFirst ? Math.min(unitEnd, segment.blocks()) - end : 0;
     }
 
-    /**
-     * Starts the next batch at the given block. The previous one may still be in flight.
-     */
+    /** Starts the next batch at the given block. The previous one may still be in flight. */
     void next(int block) {
         directory.next();
         dataEnd = BatchHead.BYTES;
@@ -167,9 +154,7 @@ final class BatchBuffer {
         beginAt(block);
     }
 
-    /**
-     * Releases the buffer of the oldest sealed batch, which is now durable.
-     */
+    /** Releases the buffer of the oldest sealed batch, which is now durable. */
     void written() {
         ByteBuffer free = taken.removeFirst();
         if (free.capacity() <= MOST_KEPT_BYTES && spare.size() < MOST_SPARE) {
@@ -177,9 +162,7 @@ final class BatchBuffer {
         }
     }
 
-    /**
-     * Moves the empty batch to another block.
-     */
+    /** Moves the empty batch to another block. */
     void beginAt(int block) {
         assert isEmpty() : "a batch with records cannot be moved";
         firstBlock = block;
@@ -195,9 +178,7 @@ final class BatchBuffer {
         }
     }
 
-    /**
-     * Allocates enough memory for the blocks to start at any offset in a page.
-     */
+    /** Allocates enough memory for the blocks to start at any offset in a page. */
     private static ByteBuffer allocate(int count) {
         int bytes = (count * Blocks.BYTES + UNIT_BYTES - 1) / UNIT_BYTES * UNIT_BYTES + UNIT_BYTES;
         return Buffers.allocate(bytes);

@@ -3,7 +3,8 @@ package dev.lockstep.raft.storage;
 import java.nio.ByteBuffer;
 
 /**
- * A redundant list of a batch's records, which gives the group, kind, position and checksum of a corrupt record. Each run of records is stored as:
+ * A redundant list of a batch's records, which gives the group, kind, position and checksum of a
+ * corrupt record. Each run of records is stored as:
  *
  * <pre>
  *   0  u64  group key
@@ -14,11 +15,11 @@ import java.nio.ByteBuffer;
  *  29       for each: u32 length, u32 CRC-32C
  * </pre>
  *
+ * <p>Entries with the same group and term and consecutive indexes form a run. Every other record is
+ * a run of its own.
  *
- *
- * <p>Entries with the same group and term and consecutive indexes form a run. Every other record is a run of its own.
- *
- * <p>Corruption affects whole sectors, so a copy in the same block would not help. A directory of up to 2 KiB is repeated in the next batch (the echo); a larger one starts in its own block.
+ * <p>Corruption affects whole sectors, so a copy in the same block would not help. A directory of
+ * up to 2 KiB is repeated in the next batch (the echo); a larger one starts in its own block.
  */
 final class BatchDirectory {
     private static final int RUN_BYTES = 29;
@@ -26,9 +27,7 @@ final class BatchDirectory {
     private static final int RECORD_BYTES = 8;
     static final int MOST_ECHOED_BYTES = 2 << 10;
 
-    /**
-     * The fields of a record that the directory stores.
-     */
+    /** The fields of a record that the directory stores. */
     interface Listed {
         int length();
 
@@ -59,16 +58,12 @@ final class BatchDirectory {
         echoBytes = bytes.position();
     }
 
-    /**
-     * Returns whether the next batch repeats a directory of this size.
-     */
+    /** Returns whether the next batch repeats a directory of this size. */
     static boolean isEchoed(int directoryBytes) {
         return directoryBytes <= MOST_ECHOED_BYTES;
     }
 
-    /**
-     * Returns the size that the directory would have with the record added.
-     */
+    /** Returns the size that the directory would have with the record added. */
     int bytesWith(Listed record) {
         return bytes() + RECORD_BYTES + (continuesRun(record) ? 0 : RUN_BYTES);
     }
@@ -90,9 +85,7 @@ final class BatchDirectory {
         runTerm = record.term();
     }
 
-    /**
-     * Returns the batch's trailer: echo, directory and footer. Valid until the next change.
-     */
+    /** Returns the batch's trailer: echo, directory and footer. Valid until the next change. */
     ByteBuffer withFoot(BatchHead batch) {
         reserve(BatchHead.FOOT_BYTES);
         ByteBuffer ending = bytes.duplicate();
@@ -100,16 +93,12 @@ final class BatchDirectory {
         return ending.flip();
     }
 
-    /**
-     * Returns the encoded directory without the echo.
-     */
+    /** Returns the encoded directory without the echo. */
     ByteBuffer listed() {
         return bytes.slice(echoBytes, bytes());
     }
 
-    /**
-     * Returns the size without the echo.
-     */
+    /** Returns the size without the echo. */
     int bytes() {
         return bytes.position() - echoBytes;
     }
@@ -118,9 +107,7 @@ final class BatchDirectory {
         return echoBytes;
     }
 
-    /**
-     * Starts the next batch's directory, with this one as its echo if it is small enough.
-     */
+    /** Starts the next batch's directory, with this one as its echo if it is small enough. */
     void next() {
         if (isEchoed(bytes())) {
             bytes.flip().position(echoBytes);

@@ -5,7 +5,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The trailer of a batch, parsed on its own: echo and directory may be intact when the rest is corrupt. {@link BatchHead} documents the layout.
+ * The trailer of a batch, parsed on its own: echo and directory may be intact when the rest is
+ * corrupt. {@link BatchHead} documents the layout.
+ *
  * @param number the batch number
  * @param echo the previous batch's directory, or empty if it is not echoed
  * @param directory this batch's directory
@@ -15,6 +17,7 @@ record BatchFoot(long number, ByteBuffer echo, ByteBuffer directory) {
 
     /**
      * Parses the trailer, or returns null if it is corrupt.
+     *
      * @param data the batch's data, with arbitrary bytes for corrupt blocks
      * @param segment the sequence number of the containing segment
      */

@@ -4,7 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * The header of a batch, the unit that one sync makes durable. The footer repeats part of it, so that either is usable when the other is corrupt.
+ * The header of a batch, the unit that one sync makes durable. The footer repeats part of it, so
+ * that either is usable when the other is corrupt.
  *
  * <pre>
  *   head                                   foot, the last 40 data bytes
@@ -21,7 +22,6 @@ import java.util.zip.CRC32C;
  *  52  u32  CRC-32C over the head
  *  56       the records
  * </pre>
- *
  *
  * @param blocks the number of blocks in the batch
  * @param segment the sequence number of the containing segment
@@ -46,9 +46,7 @@ record BatchHead(
     private static final int MAGIC = 0x42544348;
     private static final int FOOT_MAGIC = 0x42454e44;
 
-    /**
-     * Writes the header at the buffer's position.
-     */
+    /** Writes the header at the buffer's position. */
     void putTo(ByteBuffer to) {
         int start = to.position();
         to.putInt(MAGIC).putInt(blocks).putLong(segment).putLong(number);
@@ -57,27 +55,21 @@ record BatchHead(
         to.putInt(checksum(to, start, to.position()));
     }
 
-    /**
-     * Appends the footer to a buffer that holds exactly the echo and the directory.
-     */
+    /** Appends the footer to a buffer that holds exactly the echo and the directory. */
     void putFootTo(ByteBuffer to) {
         to.putInt(FOOT_MAGIC).putInt(blocks).putLong(segment).putLong(number);
         to.putInt(records).putInt(echoBytes).putInt(directoryBytes);
         to.putInt(checksum(to, 0, to.position()));
     }
 
-    /**
-     * Reads the header and verifies the footer. {@code data} must hold exactly one batch.
-     */
+    /** Reads the header and verifies the footer. {@code data} must hold exactly one batch. */
     static BatchHead read(ByteBuffer data) throws Damage {
         BatchHead head = readWithoutFoot(data);
         head.checkFoot(data);
         return head;
     }
 
-    /**
-     * Reads the header of a batch whose trailer may be corrupt.
-     */
+    /** Reads the header of a batch whose trailer may be corrupt. */
     static BatchHead readWithoutFoot(ByteBuffer data) throws Damage {
         ByteBuffer from = data.duplicate().position(0);
         int magic = from.getInt();
@@ -103,14 +95,13 @@ record BatchHead(
                 || head.echoBytes < 0
                 || head.directoryBytes < 0
                 || filled > data.limit()) {
-            throw new Damage("the batch's parts take " + filled + " bytes, but it has only " + data.limit());
+            throw new Damage(
+                    "the batch's parts take " + filled + " bytes, but it has only " + data.limit());
         }
         return head;
     }
 
-    /**
-     * Returns the segment number in a batch's first block, or 0 if there is no valid header.
-     */
+    /** Returns the segment number in a batch's first block, or 0 if there is no valid header. */
     static long segmentIn(ByteBuffer firstBlock) {
         boolean whole =
                 firstBlock.getInt(0) == MAGIC
@@ -119,9 +110,7 @@ record BatchHead(
         return whole ? firstBlock.getLong(2 * Integer.BYTES) : 0;
     }
 
-    /**
-     * Returns this batch's copy of the previous batch's directory.
-     */
+    /** Returns this batch's copy of the previous batch's directory. */
     ByteBuffer echo(ByteBuffer data) {
         return data.slice((int) (data.limit() - endingBytes()), echoBytes);
     }
@@ -160,6 +149,16 @@ record BatchHead(
         return (int) crc.getValue();
     }
 
-@Override
-public String toString() { return "batch " + number + " (" + blocks + " blocks in segment " + segment + ", after " + previous + ")"; }
+    @Override
+    public String toString() {
+        return "batch "
+                + number
+                + " ("
+                + blocks
+                + " blocks in segment "
+                + segment
+                + ", after "
+                + previous
+                + ")";
+    }
 }

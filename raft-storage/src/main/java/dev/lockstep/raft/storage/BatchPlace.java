@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage;
 
 /**
  * The start of a batch. Both fields are 0 before the first batch.
+ *
  * @param segment the segment's sequence number
  * @param block the block number within the segment
  */
@@ -10,6 +11,8 @@ record BatchPlace(long segment, int block) {
 
     @Override
     public String toString() {
-        return segment == 0 ? "the start of the log" : FileNames.segment(segment) + " block " + block;
+        return segment == 0
+                ? "the start of the log"
+                : FileNames.segment(segment) + " block " + block;
     }
 }

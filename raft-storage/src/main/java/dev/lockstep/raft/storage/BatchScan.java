@@ -4,9 +4,7 @@ import dev.lockstep.raft.model.Fault;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/**
- * Scans the batches of all segments in order and passes them to {@link Replay}.
- */
+/** Scans the batches of all segments in order and passes them to {@link Replay}. */
 final class BatchScan {
     private static final ByteBuffer NO_BYTES = ByteBuffer.allocate(0);
 
@@ -17,9 +15,7 @@ final class BatchScan {
     private long nextNumber = 1;
     private BatchPlace last = BatchPlace.NONE;
 
-    /**
-     * The last batch's directory if the next batch echoes it, otherwise empty.
-     */
+    /** The last batch's directory if the next batch echoes it, otherwise empty. */
     private byte[] directory = new byte[0];
 
     /**
@@ -35,22 +31,21 @@ final class BatchScan {
         return nextNumber;
     }
 
-    /**
-     * Returns the location of the last intact batch.
-     */
+    /** Returns the location of the last intact batch. */
     BatchPlace last() {
         return last;
     }
 
-    /**
-     * Returns the directory that the next batch must echo, which may be empty.
-     */
+    /** Returns the directory that the next batch must echo, which may be empty. */
     ByteBuffer lastDirectory() {
         return ByteBuffer.wrap(directory);
     }
 
     /**
-     * Replays the intact batches of the reader's segment and records the corrupt ranges between them. Everything before the start of a batch was synced, so those ranges cannot be torn writes.
+     * Replays the intact batches of the reader's segment and records the corrupt ranges between
+     * them. Everything before the start of a batch was synced, so those ranges cannot be torn
+     * writes.
+     *
      * @return the block after the last intact batch
      */
     int run(SegmentReader reader) throws IOException {
@@ -77,15 +72,14 @@ final class BatchScan {
         return at;
     }
 
-    /**
-     * Records a range of blocks that was synced and is now corrupt.
-     */
+    /** Records a range of blocks that was synced and is now corrupt. */
     void lose(SegmentReader reader, int from, int until) throws IOException {
         lost.add(SalvagedBatch.read(reader, from, until));
     }
 
     /**
      * Resolves the remaining corrupt ranges at the end of the log.
+     *
      * @param isInUnusedSpace whether the last range is corruption in blocks that never held a batch
      * @return whether every record in those ranges was recovered or at least identified
      */
@@ -119,9 +113,7 @@ final class BatchScan {
         return -1;
     }
 
-    /**
-     * Returns whether an intact batch starts at {@code first}; if so, {@link #data} holds it.
-     */
+    /** Returns whether an intact batch starts at {@code first}; if so, {@link #data} holds it. */
     private boolean isIntactBatch(SegmentReader reader, int first) throws IOException {
         if (reader.state(first) != Blocks.State.INTACT || !reader.beginsBatch(first)) {
             return false;
@@ -165,17 +157,14 @@ final class BatchScan {
         nextNumber++;
     }
 
-    /**
-     * Checks that a batch follows the previous one when no corruption lies between them.
-     */
+    /** Checks that a batch follows the previous one when no corruption lies between them. */
     private void follow(BatchHead head, Segment segment, int at) throws Damage {
         boolean beginsSegment = at == 1 && segment.sequence() > 1;
         if (beginsSegment && last.equals(BatchPlace.NONE)) {
             return; // earlier segments were freed
         }
         if (head.number() != nextNumber || !head.previous().equals(last)) {
-            String what =
-                    "expected batch " + nextNumber + " after " + last + ", but found " + head;
+            String what = "expected batch " + nextNumber + " after " + last + ", but found " + head;
             if (!beginsSegment) {
                 throw new Damage(what);
             }
@@ -193,8 +182,7 @@ final class BatchScan {
                                     + what,
                             false));
         } else if (!head.echo(data).equals(ByteBuffer.wrap(directory))) {
-            throw new Damage(
-                    "the batch's echo differs from the previous batch's directory");
+            throw new Damage("the batch's echo differs from the previous batch's directory");
         }
     }
 

@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param keptUpTo segments up to this one are quarantined instead of deleted
  */
 record BeganAnew(Loss loss, long keptUpTo) {
-    /**
-     * An upper bound on the encoded size.
-     */
+    /** An upper bound on the encoded size. */
     static final int MOST_BYTES = 1 + Long.BYTES + Short.BYTES + 3 * Loss.MOST_CHARS;
 
     private static final List<Fault.Code> CODES =

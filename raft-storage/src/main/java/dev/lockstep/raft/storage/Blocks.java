@@ -14,7 +14,8 @@ import java.util.zip.CRC32C;
  *  16       496 bytes of data
  * </pre>
  *
- *  The checksum covers the generation and the block number. This distinguishes an intact block from one that is unwritten, left over from an earlier use of the file, misdirected or corrupt.
+ * The checksum covers the generation and the block number. This distinguishes an intact block from
+ * one that is unwritten, left over from an earlier use of the file, misdirected or corrupt.
  */
 final class Blocks {
     static final int BYTES = 512;
@@ -25,29 +26,22 @@ final class Blocks {
     private static final int ORDER_AT = 12;
     private static final int FIRST = 1 << 31;
 
-    /**
-     * Replaces the generation in a marked block. The rest of the block is zero.
-     */
+    /** Replaces the generation in a marked block. The rest of the block is zero. */
     private static final long MARK = 0xffL << 56;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocate(BYTES).asReadOnlyBuffer();
 
     enum State {
-        /**
-         * Not written in this generation: all zeros, or valid with another generation.
-         */
+        /** Not written in this generation: all zeros, or valid with another generation. */
         BLANK,
         /**
-         * Blank except for the {@link #mark}, which stays until the rest of a torn batch is erased, or longer if the disk failed at that point.
+         * Blank except for the {@link #mark}, which stays until the rest of a torn batch is erased,
+         * or longer if the disk failed at that point.
          */
         MARKED,
-        /**
-         * Written in this generation and unchanged.
-         */
+        /** Written in this generation and unchanged. */
         INTACT,
-        /**
-         * Changed after it was written. A crash cannot cause this, as sector writes are atomic.
-         */
+        /** Changed after it was written. A crash cannot cause this, as sector writes are atomic. */
         ROTTEN
     }
 
@@ -55,9 +49,7 @@ final class Blocks {
     private final ByteBuffer window;
     private final CRC32C crc = new CRC32C();
 
-    /**
-     * The states cached by {@link #judge}, valid for the arguments in the next three fields.
-     */
+    /** The states cached by {@link #judge}, valid for the arguments in the next three fields. */
     private State[] judged = {};
 
     private int judgedCount;
@@ -77,31 +69,23 @@ final class Blocks {
         return new Blocks(Buffers.allocate(count * BYTES));
     }
 
-    /**
-     * Returns the capacity in blocks.
-     */
+    /** Returns the capacity in blocks. */
     int count() {
         return bytes.capacity() / BYTES;
     }
 
-    /**
-     * Returns a view of the first {@code count} blocks for I/O, and drops the cached states.
-     */
+    /** Returns a view of the first {@code count} blocks for I/O, and drops the cached states. */
     ByteBuffer first(int count) {
         judgedCount = 0;
         return bytes.duplicate().clear().limit(count * BYTES);
     }
 
-    /**
-     * Returns the number of blocks needed for {@code dataBytes}.
-     */
+    /** Returns the number of blocks needed for {@code dataBytes}. */
     static int needed(int dataBytes) {
         return (dataBytes + DATA_BYTES - 1) / DATA_BYTES;
     }
 
-    /**
-     * Converts an offset in a segment's data bytes, counted from block 0, to a file offset.
-     */
+    /** Converts an offset in a segment's data bytes, counted from block 0, to a file offset. */
     static long fileOffset(long dataAt) {
         return dataAt / DATA_BYTES * BYTES + HEAD_BYTES + dataAt % DATA_BYTES;
     }
@@ -146,6 +130,7 @@ final class Blocks {
 
     /**
      * Writes the header of a block whose data is complete.
+     *
      * @param at the block's index in this buffer
      * @param number its number in the file
      * @param following the number of blocks after it in its batch
@@ -160,6 +145,7 @@ final class Blocks {
 
     /**
      * Computes and caches the {@link #state} of the first {@code count} blocks.
+     *
      * @param from the first block's number in the file
      */
     void judge(int count, long generation, int from) {
@@ -203,17 +189,13 @@ final class Blocks {
         return stamp == generation ? State.INTACT : State.BLANK;
     }
 
-    /**
-     * Zeroes a block, so that it reads as never written.
-     */
+    /** Zeroes a block, so that it reads as never written. */
     void wipe(int at) {
         judgedCount = 0;
         bytes.put(at * BYTES, ZEROS, 0, BYTES);
     }
 
-    /**
-     * Turns a block into the marker which shows that erasing a torn batch may be incomplete.
-     */
+    /** Turns a block into the marker which shows that erasing a torn batch may be incomplete. */
     void mark(int at) {
         wipe(at);
         bytes.putLong(at * BYTES, MARK);
@@ -231,9 +213,7 @@ final class Blocks {
         return bytes.getInt(at * BYTES + ORDER_AT) & ~FIRST;
     }
 
-    /**
-     * Appends one block's data to the target.
-     */
+    /** Appends one block's data to the target. */
     void dataTo(int at, ByteBuffer target) {
         int end = target.position();
         target.put(end, bytes, at * BYTES + HEAD_BYTES, DATA_BYTES);

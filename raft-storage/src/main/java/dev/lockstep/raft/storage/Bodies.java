@@ -11,9 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes model values in record bodies and in the identity and peers files.
- */
+/** Encodes model values in record bodies and in the identity and peers files. */
 final class Bodies {
     private Bodies() {}
 
@@ -25,9 +23,7 @@ final class Bodies {
         return new UUID(from.getLong(), from.getLong());
     }
 
-    /**
-     * Writes a u8 length and the name. Names are always ASCII.
-     */
+    /** Writes a u8 length and the name. Names are always ASCII. */
     static void putName(ByteBuffer to, String name) {
         byte[] ascii = name.getBytes(StandardCharsets.US_ASCII);
         to.put((byte) ascii.length).put(ascii);
@@ -47,9 +43,7 @@ final class Bodies {
         return new LogPosition(from.getLong(), from.getLong());
     }
 
-    /**
-     * Writes u8 0 for no vote, or u8 1 and the replica voted for.
-     */
+    /** Writes u8 0 for no vote, or u8 1 and the replica voted for. */
     static void putVote(ByteBuffer to, @Nullable ReplicaId vote) {
         to.put((byte) (vote == null ? 0 : 1));
         if (vote != null) {

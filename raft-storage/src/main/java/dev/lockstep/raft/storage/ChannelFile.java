@@ -12,9 +12,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file with separate channels for writing and reading. Interrupting a reader closes its channel for all threads, and that must not affect the log writer; the read channel is reopened.
+ * A file with separate channels for writing and reading. Interrupting a reader closes its channel
+ * for all threads, and that must not affect the log writer; the read channel is reopened.
  *
- * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it and {@link LargeWrites} measures it as faster.
+ * <p>Large aligned writes use a third channel with direct I/O, if the file system supports it and
+ * {@link LargeWrites} measures it as faster.
  */
 final class ChannelFile implements Disk.File {
     private final Path path;
@@ -26,9 +28,7 @@ final class ChannelFile implements Disk.File {
     private @Nullable DirectChannel direct;
     private boolean pastCache;
 
-    /**
-     * Bytes eligible for direct I/O in the only write since the last sync; 0 after several.
-     */
+    /** Bytes eligible for direct I/O in the only write since the last sync; 0 after several. */
     private long largeBytes;
 
     private long writtenFromNanos;
@@ -138,9 +138,7 @@ final class ChannelFile implements Disk.File {
         source.limit(end);
     }
 
-    /**
-     * Opens the direct channel lazily, because most files never need it.
-     */
+    /** Opens the direct channel lazily, because most files never need it. */
     private synchronized @Nullable DirectChannel directWrites() throws IOException {
         if (closed) {
             throw new ClosedChannelException();
@@ -152,17 +150,13 @@ final class ChannelFile implements Disk.File {
         return direct;
     }
 
-    /**
-     * The failed write was repeated through the page cache, so the sync reports any disk error.
-     */
+    /** The failed write was repeated through the page cache, so the sync reports any disk error. */
     private synchronized void giveUpDirectWrites(DirectChannel channel) throws IOException {
         direct = null;
         channel.close();
     }
 
-    /**
-     * Lets tests simulate a file system that rejects direct I/O only at the first write.
-     */
+    /** Lets tests simulate a file system that rejects direct I/O only at the first write. */
     synchronized void writeLargeOnesThrough(DirectChannel channel) {
         directTried = true;
         direct = channel;

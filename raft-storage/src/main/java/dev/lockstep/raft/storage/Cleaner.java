@@ -20,32 +20,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the few live entries that pin old segments, such as those of idle groups, to the end of the log (log cleaning, §5.3.1). A copy replaces its original once it is durable. Only then can the old segment be freed.
+ * Copies the few live entries that pin old segments, such as those of idle groups, to the end of
+ * the log (log cleaning, §5.3.1). A copy replaces its original once it is durable. Only then can
+ * the old segment be freed.
  *
- * <p>To limit write amplification, only segments with little live data are cleaned. To limit latency, each sync copies a small amount. Runs on the log writer thread.
+ * <p>To limit write amplification, only segments with little live data are cleaned. To limit
+ * latency, each sync copies a small amount. Runs on the log writer thread.
  */
 final class Cleaner {
     private static final Logger LOG = LoggerFactory.getLogger(Cleaner.class);
     private static final int STEP_BYTES = 256 << 10;
 
-    /**
-     * The step size when the log is full, unless a segment is smaller.
-     */
+    /** The step size when the log is full, unless a segment is smaller. */
     private static final int MOST_FULL_STEP_BYTES = 8 << 20;
 
-    /**
-     * Up to one part in this many of the old segments is copied instead of snapshotted.
-     */
+    /** Up to one part in this many of the old segments is copied instead of snapshotted. */
     private static final int COPIED_PART = 8;
 
-    /**
-     * Scanning the indexes of thousands of groups takes as long as several syncs.
-     */
+    /** Scanning the indexes of thousands of groups takes as long as several syncs. */
     private static final int SYNCS_TO_ASK_AGAIN = 64;
 
-    /**
-     * Limits a step, because each entry may need a separate read.
-     */
+    /** Limits a step, because each entry may need a separate read. */
     private static final int STEP_ENTRIES = 1024;
 
     private final Replicas replicas;
@@ -57,53 +52,43 @@ final class Cleaner {
     private final RecordDraft encoder = new RecordDraft();
 
     /**
-     * The bytes that a full log copies per sync, which delays the acknowledgements of all groups. Also the live bytes per stage, unless one segment holds more. Stages keep the log from growing much before it shrinks, and avoid an index scan for every nearly empty segment.
+     * The bytes that a full log copies per sync, which delays the acknowledgements of all groups.
+     * Also the live bytes per stage, unless one segment holds more. Stages keep the log from
+     * growing much before it shrinks, and avoid an index scan for every nearly empty segment.
      */
     private final int fullStepBytes;
 
-    /**
-     * The last segment to free, or 0 for none.
-     */
+    /** The last segment to free, or 0 for none. */
     private long target;
 
     /**
-     * The last segment of the current stage, at most the target. The next stage starts when the copies are durable.
+     * The last segment of the current stage, at most the target. The next stage starts when the
+     * copies are durable.
      */
     private long stage;
 
-    /**
-     * The replicas that may have entries in the current stage.
-     */
+    /** The replicas that may have entries in the current stage. */
     private final ArrayDeque<ReplicaLog> pinning = new ArrayDeque<>();
 
-    /**
-     * The next index to copy for the first pinning replica.
-     */
+    /** The next index to copy for the first pinning replica. */
     private long next;
 
-    /**
-     * The active segment at the last {@link #plan}.
-     */
+    /** The active segment at the last {@link #plan}. */
     private long plannedIn;
 
-    /**
-     * The active segment when snapshots were last requested.
-     */
+    /** The active segment when snapshots were last requested. */
     private long askedIn;
 
-    /**
-     * Syncs since that request, counted while the log is full.
-     */
+    /** Syncs since that request, counted while the log is full. */
     private int syncsSince;
 
     /**
-     * Each replica's last entry that was marked lost since the log was opened. If the state machine has applied it, a snapshot makes the loss harmless.
+     * Each replica's last entry that was marked lost since the log was opened. If the state machine
+     * has applied it, a snapshot makes the loss harmless.
      */
     private final Map<ReplicaLog, Long> givenUp = new LinkedHashMap<>();
 
-    /**
-     * Copies that are written but not yet known to be durable.
-     */
+    /** Copies that are written but not yet known to be durable. */
     private final List<Copy> copies = new ArrayList<>();
 
     private record Copy(EntryIndex index, LogPosition entry, long place, int length) {}
@@ -124,9 +109,7 @@ final class Cleaner {
         this.fullStepBytes = (int) Math.min(MOST_FULL_STEP_BYTES, bound.segmentBytes());
     }
 
-    /**
-     * Selects the segments worth cleaning. Call it after entries were dropped.
-     */
+    /** Selects the segments worth cleaning. Call it after entries were dropped. */
     void plan() {
         plannedIn = writer.segment().sequence();
         int part = bound.cleanedPart(segments.bytes());
@@ -147,9 +130,7 @@ final class Cleaner {
         }
     }
 
-    /**
-     * Selects the next segments to empty, up to the target.
-     */
+    /** Selects the next segments to empty, up to the target. */
     private void beginStage() {
         long from = stage;
         long bytes = 0;
@@ -172,16 +153,12 @@ final class Cleaner {
         }
     }
 
-    /**
-     * Returns whether {@link #copy} has work left.
-     */
+    /** Returns whether {@link #copy} has work left. */
     boolean hasMore() {
         return stage < target || !pinning.isEmpty();
     }
 
-    /**
-     * Appends the next step's copies to the log.
-     */
+    /** Appends the next step's copies to the log. */
     void copy() throws IOException {
         if (writer.segment().sequence() != plannedIn) {
             plan();
@@ -219,9 +196,7 @@ final class Cleaner {
         }
     }
 
-    /**
-     * Discards the plan, because entries that cannot be copied no longer pin their segments.
-     */
+    /** Discards the plan, because entries that cannot be copied no longer pin their segments. */
     void beginAnew() {
         target = 0;
         stage = 0;
@@ -229,16 +204,17 @@ final class Cleaner {
         pinning.clear();
     }
 
-    /**
-     * Segments are freed in order, so cleaning those after a pinned one gains nothing.
-     */
+    /** Segments are freed in order, so cleaning those after a pinned one gains nothing. */
     private void giveUp() {
         stage = target;
         pinning.clear();
     }
 
     /**
-     * Returns the groups that should take a snapshot: those with an entry marked lost and, if the log is near its limit or the disk is full, those that fill its older half, largest first. Freed segments are reused, so this helps on a full disk too. Groups are reported once per segment, and periodically while the log is full.
+     * Returns the groups that should take a snapshot: those with an entry marked lost and, if the
+     * log is near its limit or the disk is full, those that fill its older half, largest first.
+     * Freed segments are reused, so this helps on a full disk too. Groups are reported once per
+     * segment, and periodically while the log is full.
      */
     List<GroupId> crowding(boolean diskFull) {
         long current = writer.segment().sequence();
@@ -268,7 +244,8 @@ final class Cleaner {
     }
 
     /**
-     * @param left the bytes that may remain. Without this allowance, thousands of idle groups with one entry each would take snapshots and delay the group that fills the log
+     * @param left the bytes that may remain. Without this allowance, thousands of idle groups with
+     *     one entry each would take snapshots and delay the group that fills the log
      */
     private List<GroupId> whoFills(List<Segment> half, long left) {
         long last = half.get(half.size() - 1).sequence();
@@ -293,15 +270,15 @@ final class Cleaner {
 
     private record Share(GroupId group, long bytes) {}
 
-    /**
-     * Makes {@link #crowding} report groups again within the same segment.
-     */
+    /** Makes {@link #crowding} report groups again within the same segment. */
     void askAgain() {
         askedIn = 0;
     }
 
     /**
-     * Reads entries to copy. An unreadable entry stays in place, and its readers get the error. Once the log has run out of space, an entry that was read and found corrupt is marked lost instead.
+     * Reads entries to copy. An unreadable entry stays in place, and its readers get the error.
+     * Once the log has run out of space, an entry that was read and found corrupt is marked lost
+     * instead.
      */
     private List<Entry> read(ReplicaLog replica, Selection oldest) {
         try {
@@ -314,7 +291,8 @@ final class Cleaner {
                 givenUp.put(replica, oldest.index(0));
                 replica.lose(oldest.index(0), new Loss(why.code(), why.message(), false));
                 LOG.warn(
-                        "Entry {} of group '{}' is corrupt and unavailable until " + "another member supplies a copy: {}",
+                        "Entry {} of group '{}' is corrupt and unavailable until "
+                                + "another member supplies a copy: {}",
                         oldest.index(0),
                         replica.group(),
                         why);
@@ -328,22 +306,22 @@ final class Cleaner {
 
     private static List<Entry> leave(ReplicaLog replica, Selection oldest, Throwable why) {
         LOG.warn(
-                "Cannot copy the entries of group '{}' from index {} forward, so " + "their segment and later ones cannot be freed: {}",
+                "Cannot copy the entries of group '{}' from index {} forward, so "
+                        + "their segment and later ones cannot be freed: {}",
                 replica.group(),
                 oldest.index(0),
                 why.toString());
         return List.of();
     }
 
-    /**
-     * Returns whether any copies still await {@link #settle}.
-     */
+    /** Returns whether any copies still await {@link #settle}. */
     boolean hasCopies() {
         return !copies.isEmpty();
     }
 
     /**
      * Points the indexes at the copies. Call it only when everything written is durable.
+     *
      * @return whether segments may have become free
      */
     boolean settle() {

@@ -1,8 +1,6 @@
 package dev.lockstep.raft.storage;
 
-/**
- * Signals invalid stored bytes. A caller that knows the file and offset turns it into a fault.
- */
+/** Signals invalid stored bytes. A caller that knows the file and offset turns it into a fault. */
 final class Damage extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -10,9 +8,7 @@ final class Damage extends Exception {
         super(what, null, false, false);
     }
 
-    /**
-     * Returns the description. Unlike {@link #getMessage}, it is never null.
-     */
+    /** Returns the description. Unlike {@link #getMessage}, it is never null. */
     String what() {
         return String.valueOf(getMessage());
     }

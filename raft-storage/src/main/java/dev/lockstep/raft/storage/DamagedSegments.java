@@ -4,15 +4,16 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Tracks the segments that contain corruption. They are retained while entries are lost, because a later open may read them correctly. But one unrepairable entry must not fill the log for all groups, so they are released for quarantine when space runs out. Rebuilt at each open and used only by the log writer thread.
+ * Tracks the segments that contain corruption. They are retained while entries are lost, because a
+ * later open may read them correctly. But one unrepairable entry must not fill the log for all
+ * groups, so they are released for quarantine when space runs out. Rebuilt at each open and used
+ * only by the log writer thread.
  */
 final class DamagedSegments {
     private final LiveBytes live;
     private final TreeSet<Long> sequences = new TreeSet<>();
 
-    /**
-     * Includes segments with harmless corruption, such as in blocks that were never written.
-     */
+    /** Includes segments with harmless corruption, such as in blocks that were never written. */
     private final TreeSet<Long> found = new TreeSet<>();
 
     private boolean released;
@@ -21,9 +22,7 @@ final class DamagedSegments {
         this.live = live;
     }
 
-    /**
-     * Records corruption in a segment, whether or not data is lost.
-     */
+    /** Records corruption in a segment, whether or not data is lost. */
     void found(long sequence) {
         found.add(sequence);
     }
@@ -36,9 +35,7 @@ final class DamagedSegments {
         sequences.add(sequence);
     }
 
-    /**
-     * Stops retaining segments for their lost entries.
-     */
+    /** Stops retaining segments for their lost entries. */
     void letGo() {
         released = true;
     }
@@ -47,18 +44,14 @@ final class DamagedSegments {
         return released;
     }
 
-    /**
-     * Returns the first retained segment, or {@link Long#MAX_VALUE} for none.
-     */
+    /** Returns the first retained segment, or {@link Long#MAX_VALUE} for none. */
     long firstKept() {
         return released || sequences.isEmpty() || !live.anyIsLost()
                 ? Long.MAX_VALUE
                 : sequences.first();
     }
 
-    /**
-     * Returns whether the segment may contain a lost entry.
-     */
+    /** Returns whether the segment may contain a lost entry. */
     boolean mayHoldLost(long sequence) {
         return live.anyIsLost() && sequences.contains(sequence);
     }

@@ -10,25 +10,21 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes with {@code O_DIRECT}, which saves large writes a copy and spares the device a burst at the sync. It accepts whole file system blocks (units) from aligned memory. The data is durable after a sync through any channel of the file.
+ * Writes with {@code O_DIRECT}, which saves large writes a copy and spares the device a burst at
+ * the sync. It accepts whole file system blocks (units) from aligned memory. The data is durable
+ * after a sync through any channel of the file.
  */
 final class DirectChannel implements Closeable {
-    /**
-     * The largest supported unit. Memory with this alignment suits all smaller ones.
-     */
+    /** The largest supported unit. Memory with this alignment suits all smaller ones. */
     static final int MOST_UNIT_BYTES = 4096;
 
-    /**
-     * Below this size the page cache measured at least as fast.
-     */
+    /** Below this size the page cache measured at least as fast. */
     static final int LEAST_BYTES = 128 << 10;
 
     private final FileChannel channel;
     private final int unit;
 
-    /**
-     * Whether any write has succeeded.
-     */
+    /** Whether any write has succeeded. */
     private boolean works;
 
     DirectChannel(FileChannel channel, int unit) {
@@ -36,9 +32,7 @@ final class DirectChannel implements Closeable {
         this.unit = unit;
     }
 
-    /**
-     * Returns null if the file system, device or platform does not support direct I/O.
-     */
+    /** Returns null if the file system, device or platform does not support direct I/O. */
     static @Nullable DirectChannel open(Path path) {
         try {
             long unit = Files.getFileStore(path).getBlockSize();
@@ -66,9 +60,7 @@ final class DirectChannel implements Closeable {
         }
     }
 
-    /**
-     * Returns the bytes to write directly after the {@link #unaligned} ones; 0 if unsuitable.
-     */
+    /** Returns the bytes to write directly after the {@link #unaligned} ones; 0 if unsuitable. */
     int suited(ByteBuffer source, long position) {
         int unaligned = unaligned(position);
         int whole = (source.remaining() - unaligned) / unit * unit;
@@ -79,16 +71,16 @@ final class DirectChannel implements Closeable {
         return suits ? whole : 0;
     }
 
-    /**
-     * Returns the distance from the position to the next unit boundary.
-     */
+    /** Returns the distance from the position to the next unit boundary. */
     int unaligned(long position) {
         return (int) (-position & (unit - 1));
     }
 
     /**
      * Writes all remaining bytes.
-     * @return false if the channel's first write fails without writing anything; the read probe cannot detect missing support on an empty file
+     *
+     * @return false if the channel's first write fails without writing anything; the read probe
+     *     cannot detect missing support on an empty file
      */
     boolean write(ByteBuffer source, long position) throws IOException {
         int start = source.position();

@@ -3,7 +3,8 @@ package dev.lockstep.raft.storage;
 import java.nio.file.OpenOption;
 
 /**
- * Looks up the JDK's {@code O_DIRECT} option by reflection. It is in {@code jdk.unsupported}, which causes compiler warnings and may be absent from a runtime image.
+ * Looks up the JDK's {@code O_DIRECT} option by reflection. It is in {@code jdk.unsupported}, which
+ * causes compiler warnings and may be absent from a runtime image.
  */
 final class DirectOption {
     private DirectOption() {}

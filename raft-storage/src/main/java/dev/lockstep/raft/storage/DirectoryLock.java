@@ -17,7 +17,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A held lock on a data directory. An operating system lock belongs to the process, and closing any channel of the file releases it. This class therefore tracks the directories that the process holds and never reopens their lock files.
+ * A held lock on a data directory. An operating system lock belongs to the process, and closing any
+ * channel of the file releases it. This class therefore tracks the directories that the process
+ * holds and never reopens their lock files.
  */
 final class DirectoryLock implements Closeable {
     static final String FILE = "lock";
@@ -26,7 +28,9 @@ final class DirectoryLock implements Closeable {
     private static final Set<Path> HELD = new HashSet<>();
 
     /**
-     * Channels opened while code outside {@link #HELD}, such as this class in another class loader, held the lock. They are never closed and stay reachable, since garbage collection would close them too.
+     * Channels opened while code outside {@link #HELD}, such as this class in another class loader,
+     * held the lock. They are never closed and stay reachable, since garbage collection would close
+     * them too.
      */
     private static final List<Other> OTHERS = new ArrayList<>();
 
@@ -34,9 +38,7 @@ final class DirectoryLock implements Closeable {
      * @param key the file system's key for the file, which reveals if it was replaced
      */
     private record Other(Path file, @Nullable Object key, FileChannel channel, boolean shared) {
-        /**
-         * Returns whether the other holder still has the lock, without reopening the file.
-         */
+        /** Returns whether the other holder still has the lock, without reopening the file. */
         boolean hold(Path wanted) throws IOException {
             if (!file.equals(wanted) || !Files.exists(file) || !Objects.equals(key, keyOf(file))) {
                 return false;
@@ -62,15 +64,15 @@ final class DirectoryLock implements Closeable {
         this.channel = channel;
     }
 
-    /**
-     * Locks for writing and creates the lock file. Returns null if the directory is in use.
-     */
+    /** Locks for writing and creates the lock file. Returns null if the directory is in use. */
     static @Nullable DirectoryLock exclusive(Path directory) throws IOException {
         return take(directory, false, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
     /**
-     * Locks for reading, which several processes may do at once. Returns null if a writer or this process holds the directory.
+     * Locks for reading, which several processes may do at once. Returns null if a writer or this
+     * process holds the directory.
+     *
      * @throws java.nio.file.NoSuchFileException if no host has ever used the directory
      */
     static @Nullable DirectoryLock shared(Path directory) throws IOException {

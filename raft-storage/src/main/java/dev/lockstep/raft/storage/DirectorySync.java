@@ -8,7 +8,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Syncs a directory, and fails permanently after the first failure: the kernel may have dropped the changes and would report success for the next sync. The directory stays open after the first sync, so that running out of file descriptors cannot fail a later one.
+ * Syncs a directory, and fails permanently after the first failure: the kernel may have dropped the
+ * changes and would report success for the next sync. The directory stays open after the first
+ * sync, so that running out of file descriptors cannot fail a later one.
  */
 final class DirectorySync implements Closeable {
     private final Path directory;
@@ -18,16 +20,12 @@ final class DirectorySync implements Closeable {
     private @Nullable Opened opened;
     private boolean closed;
 
-    /**
-     * Opens the directory. This writes nothing, so a failure may be retried.
-     */
+    /** Opens the directory. This writes nothing, so a failure may be retried. */
     interface Opener {
         Opened open() throws IOException;
     }
 
-    /**
-     * An open directory.
-     */
+    /** An open directory. */
     interface Opened extends Closeable {
         void force() throws IOException;
     }
@@ -37,9 +35,7 @@ final class DirectorySync implements Closeable {
         this.opener = opener;
     }
 
-    /**
-     * Syncs. Calls are serialized, so that one concurrent with a failure cannot report success.
-     */
+    /** Syncs. Calls are serialized, so that one concurrent with a failure cannot report success. */
     void run() throws IOException {
         turn.lock();
         try {
@@ -50,9 +46,7 @@ final class DirectorySync implements Closeable {
         }
     }
 
-    /**
-     * Waits for a running sync. Afterwards another host may own the directory.
-     */
+    /** Waits for a running sync. Afterwards another host may own the directory. */
     @Override
     public void close() throws IOException {
         turn.lock();
@@ -74,7 +68,11 @@ final class DirectorySync implements Closeable {
         IOException before = failure;
         if (before != null) {
             throw new IOException(
-                    "an earlier sync of " + directory + " failed. It is unknown which files would survive a crash, and " + "another sync cannot establish that. Repair the disk and restart " + "the host.",
+                    "an earlier sync of "
+                            + directory
+                            + " failed. It is unknown which files would survive a crash, and "
+                            + "another sync cannot establish that. Repair the disk and restart "
+                            + "the host.",
                     before);
         }
     }
@@ -90,15 +88,16 @@ final class DirectorySync implements Closeable {
             IOException failed =
                     why instanceof IOException known
                             ? known
-                            : new IOException(
-                                    "the sync of " + directory + " failed: " + why, why);
+                            : new IOException("the sync of " + directory + " failed: " + why, why);
             failure = failed;
             throw failed;
         }
     }
 
     /**
-     * Syncs on another thread. The caller may be an application thread, whose interrupt would close the channel and leave the outcome unknown.
+     * Syncs on another thread. The caller may be an application thread, whose interrupt would close
+     * the channel and leave the outcome unknown.
+     *
      * @return the failure, or null on success
      */
     private static @Nullable Throwable force(Opened directory) {

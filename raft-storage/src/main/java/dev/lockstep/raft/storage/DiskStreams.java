@@ -5,20 +5,14 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/**
- * Adapts a {@link Disk.File} to streams that start at offset 0.
- */
+/** Adapts a {@link Disk.File} to streams that start at offset 0. */
 final class DiskStreams {
-    /**
-     * Output is synced at this interval, so that the log's syncs never wait for a whole file.
-     */
+    /** Output is synced at this interval, so that the log's syncs never wait for a whole file. */
     static final int SYNCED_BYTES = 4 << 20;
 
     private DiskStreams() {}
 
-    /**
-     * Returns an unbuffered stream. Closing it neither syncs nor closes the file.
-     */
+    /** Returns an unbuffered stream. Closing it neither syncs nor closes the file. */
     static OutputStream writing(Disk.File file) {
         return new OutputStream() {
             private long position;
@@ -42,9 +36,7 @@ final class DiskStreams {
         };
     }
 
-    /**
-     * Returns a stream that closes the file when it is closed.
-     */
+    /** Returns a stream that closes the file when it is closed. */
     static InputStream reading(Disk.File file) {
         return new InputStream() {
             private long position;

@@ -4,7 +4,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks which parts of a replica's state are unknown because records were lost. A later record can restore a part.
+ * Tracks which parts of a replica's state are unknown because records were lost. A later record can
+ * restore a part.
  */
 final class Doubt {
     private @Nullable Loss everything;
@@ -12,9 +13,7 @@ final class Doubt {
     private @Nullable Loss hardState;
     private @Nullable Loss entries;
 
-    /**
-     * The record checksums of lost entries by index, where known.
-     */
+    /** The record checksums of lost entries by index, where known. */
     private final TreeMap<Long, Integer> checksums = new TreeMap<>();
 
     void everything(Loss why) {
@@ -47,16 +46,12 @@ final class Doubt {
         checksums.remove(index);
     }
 
-    /**
-     * Drops the checksums at and after the index.
-     */
+    /** Drops the checksums at and after the index. */
     synchronized void truncatedFrom(long index) {
         checksums.tailMap(index, true).clear();
     }
 
-    /**
-     * Returns whether the checksum matches that of the lost entry, or none is known.
-     */
+    /** Returns whether the checksum matches that of the lost entry, or none is known. */
     synchronized boolean allows(long index, int checksum) {
         Integer known = checksums.get(index);
         return known == null || known == checksum;
@@ -66,17 +61,13 @@ final class Doubt {
         entries = entries == null ? why : entries;
     }
 
-    /**
-     * Inherits the lost entries of a replica whose other state a checkpoint has restored.
-     */
+    /** Inherits the lost entries of a replica whose other state a checkpoint has restored. */
     void entriesLostWith(Doubt other) {
         entries = other.everything == null ? other.entries : other.everything;
         checksums.putAll(other.checksums);
     }
 
-    /**
-     * Drops the checksums of entries that were replaced or removed between the two indexes.
-     */
+    /** Drops the checksums of entries that were replaced or removed between the two indexes. */
     synchronized void keepOnlyOf(EntryIndex now, EntryIndex before) {
         checksums
                 .keySet()
@@ -90,16 +81,12 @@ final class Doubt {
         entries = null;
     }
 
-    /**
-     * Returns whether unidentified records were lost, which may have changed any state.
-     */
+    /** Returns whether unidentified records were lost, which may have changed any state. */
     boolean isOfEverything() {
         return everything != null;
     }
 
-    /**
-     * Returns whether some entries are known only by position.
-     */
+    /** Returns whether some entries are known only by position. */
     boolean isOfEntries() {
         return entries != null;
     }
@@ -108,9 +95,7 @@ final class Doubt {
         return founding != null || everything != null;
     }
 
-    /**
-     * Returns the loss that forces a reset of the replica, or null if there is none.
-     */
+    /** Returns the loss that forces a reset of the replica, or null if there is none. */
     @Nullable Loss fatal() {
         if (everything != null) {
             return everything;
@@ -118,9 +103,7 @@ final class Doubt {
         return founding != null ? founding : hardState;
     }
 
-    /**
-     * Returns why some entries are known only by position, or null if all are readable.
-     */
+    /** Returns why some entries are known only by position, or null if all are readable. */
     @Nullable Loss ofEntries() {
         return entries;
     }

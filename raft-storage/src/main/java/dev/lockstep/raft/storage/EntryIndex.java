@@ -8,7 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps one group's entries to their locations, with twelve bytes per entry and one position per term. The log writer thread modifies it and any thread may read it. The lock is never held during I/O.
+ * Maps one group's entries to their locations, with twelve bytes per entry and one position per
+ * term. The log writer thread modifies it and any thread may read it. The lock is never held during
+ * I/O.
  */
 final class EntryIndex {
     private static final int FIRST_CAPACITY = 4;
@@ -20,16 +22,12 @@ final class EntryIndex {
     private int[] lengths = new int[FIRST_CAPACITY];
     private int count;
 
-    /**
-     * The total record size of the retained entries.
-     */
+    /** The total record size of the retained entries. */
     private long bytes;
 
     private final List<LogPosition> terms = new ArrayList<>(1);
 
-    /**
-     * The newest entries, which are not yet durable. The objects are shared with the appender.
-     */
+    /** The newest entries, which are not yet durable. The objects are shared with the appender. */
     private final ArrayList<Entry> unsynced = new ArrayList<>(0);
 
     private int unsyncedPeak;
@@ -45,6 +43,7 @@ final class EntryIndex {
 
     /**
      * Creates an index from a checkpoint. Its entries count as lost until their records are found.
+     *
      * @param terms the position of the first entry of each term
      */
     EntryIndex(LogPosition base, List<LogPosition> terms, LogPosition last, LiveBytes live) {
@@ -58,9 +57,7 @@ final class EntryIndex {
         this.terms.addAll(terms);
     }
 
-    /**
-     * Copies the locations of the entries that the other index also contains.
-     */
+    /** Copies the locations of the entries that the other index also contains. */
     synchronized void takePlaces(EntryIndex other) {
         for (long index = base.index() + 1; index <= base.index() + count; index++) {
             if (index > other.base().index() && other.holds(positionAt(index))) {
@@ -70,9 +67,7 @@ final class EntryIndex {
         }
     }
 
-    /**
-     * Discards the index, so that its entries no longer pin segments.
-     */
+    /** Discards the index, so that its entries no longer pin segments. */
     synchronized void giveUp() {
         for (int i = 0; i < count; i++) {
             dropped(i);
@@ -82,9 +77,7 @@ final class EntryIndex {
         unsynced.clear();
     }
 
-    /**
-     * Returns the positions of the entries whose data is lost.
-     */
+    /** Returns the positions of the entries whose data is lost. */
     synchronized List<LogPosition> lost() {
         List<LogPosition> lost = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -95,9 +88,7 @@ final class EntryIndex {
         return lost;
     }
 
-    /**
-     * Returns whether the entry is retained but its data is lost.
-     */
+    /** Returns whether the entry is retained but its data is lost. */
     synchronized boolean isLost(long index) {
         long at = index - base.index() - 1;
         return at >= 0 && at < count && places[(int) at] == Place.LOST;
@@ -107,9 +98,7 @@ final class EntryIndex {
         return base;
     }
 
-    /**
-     * Returns the number of retained entries.
-     */
+    /** Returns the number of retained entries. */
     synchronized int size() {
         return count;
     }
@@ -128,16 +117,12 @@ final class EntryIndex {
         bytes -= lengths[i];
     }
 
-    /**
-     * Points a retained entry, which may be lost, at a copy.
-     */
+    /** Points a retained entry, which may be lost, at a copy. */
     synchronized void relocate(long index, long place, int length) {
         move((int) (index - base.index() - 1), place, length);
     }
 
-    /**
-     * Marks the data of a retained entry as lost.
-     */
+    /** Marks the data of a retained entry as lost. */
     synchronized void lose(long index) {
         int i = (int) (index - base.index() - 1);
         move(i, Place.LOST, lengths[i]);
@@ -150,23 +135,17 @@ final class EntryIndex {
         kept(i);
     }
 
-    /**
-     * Returns whether the position is the base or a retained entry.
-     */
+    /** Returns whether the position is the base or a retained entry. */
     synchronized boolean holds(LogPosition position) {
         return position.equals(base) || contains(position.term(), position.index());
     }
 
-    /**
-     * Returns whether an entry with this position is retained.
-     */
+    /** Returns whether an entry with this position is retained. */
     synchronized boolean contains(long term, long index) {
         return index > base.index() && index <= base.index() + count && termAt(index) == term;
     }
 
-    /**
-     * Drops the entries up to and including the position, which becomes the base.
-     */
+    /** Drops the entries up to and including the position, which becomes the base. */
     synchronized void moveBase(LogPosition position) {
         int drop = (int) Math.min(position.index() - base.index(), count);
         int dropUnsynced = Math.max(drop - (count - unsynced.size()), 0);
@@ -193,16 +172,12 @@ final class EntryIndex {
         return count == 0 ? base : new LogPosition(lastTerm(), base.index() + count);
     }
 
-    /**
-     * Returns the position of the first retained entry of each term.
-     */
+    /** Returns the position of the first retained entry of each term. */
     synchronized List<LogPosition> terms() {
         return List.copyOf(terms);
     }
 
-    /**
-     * Returns the term of a retained entry or of the base.
-     */
+    /** Returns the term of a retained entry or of the base. */
     synchronized long termAt(long index) {
         for (int run = terms.size() - 1; run >= 0; run--) {
             if (terms.get(run).index() <= index) {
@@ -212,9 +187,7 @@ final class EntryIndex {
         return base.term();
     }
 
-    /**
-     * Appends an entry that is already on disk.
-     */
+    /** Appends an entry that is already on disk. */
     synchronized void add(long term, long place, int length) {
         if (count == places.length) {
             places = Arrays.copyOf(places, count + (count >> 1) + 2);
@@ -231,23 +204,29 @@ final class EntryIndex {
 
     /**
      * Appends an entry, which is served from memory until {@link #synced}.
+     *
      * @return whether it is the only unsynced entry
      */
     synchronized boolean add(Entry entry, long place, int length) {
         add(entry.term(), place, length);
-        assert entry.index() == base.index() + count : "entry " + entry.position() + " was added at index " + (base.index() + count);
+        assert entry.index() == base.index() + count
+                : "entry " + entry.position() + " was added at index " + (base.index() + count);
         unsynced.add(entry);
         unsyncedPeak = Math.max(unsyncedPeak, unsynced.size());
         return unsynced.size() == 1;
     }
 
-    /**
-     * Drops the entries at and after the index.
-     */
+    /** Drops the entries at and after the index. */
     synchronized void truncate(long from) {
         int keep = (int) (from - base.index() - 1);
         assert keep >= 0 && keep < count
-                : "cannot truncate at " + from + " with base " + base + " and " + count + " entries";
+                : "cannot truncate at "
+                        + from
+                        + " with base "
+                        + base
+                        + " and "
+                        + count
+                        + " entries";
         int firstUnsynced = count - unsynced.size();
         unsynced.subList(
                         Math.min(Math.max(keep - firstUnsynced, 0), unsynced.size()),
@@ -264,6 +243,7 @@ final class EntryIndex {
 
     /**
      * Marks the entries located before {@code before} as durable.
+     *
      * @return whether all entries are now durable
      */
     synchronized boolean synced(long before) {
@@ -283,9 +263,7 @@ final class EntryIndex {
         return true;
     }
 
-    /**
-     * Returns whether any entry is in a segment up to {@code last}.
-     */
+    /** Returns whether any entry is in a segment up to {@code last}. */
     synchronized boolean hasUpTo(long last) {
         for (int i = 0; i < count; i++) {
             if (standsUpTo(last, i)) {
@@ -295,9 +273,7 @@ final class EntryIndex {
         return false;
     }
 
-    /**
-     * Returns the size of the entries in segments up to {@code last}.
-     */
+    /** Returns the size of the entries in segments up to {@code last}. */
     synchronized long bytesUpTo(long last) {
         long bytes = 0;
         for (int i = 0; i < count; i++) {
@@ -307,7 +283,8 @@ final class EntryIndex {
     }
 
     /**
-     * Selects the first consecutive entries at or after {@code from} that are in segments up to {@code last} and are not lost. All of them are durable. Returns null if there are none.
+     * Selects the first consecutive entries at or after {@code from} that are in segments up to
+     * {@code last} and are not lost. All of them are durable. Returns null if there are none.
      */
     synchronized @Nullable Selection selectUpTo(long last, long from, int maxBytes, int maxCount) {
         int first = (int) Math.max(0, from - base.index() - 1);
@@ -338,13 +315,19 @@ final class EntryIndex {
 
     /**
      * Selects the entries for a read that starts at {@code from}.
+     *
      * @throws IllegalArgumentException if {@code from} is not retained
      */
     synchronized Selection select(long from, int maxBytes) {
         int first = (int) (from - base.index() - 1);
         if (from <= base.index() || from > base.index() + count) {
             throw new IllegalArgumentException(
-                    "index " + from + " is not in the log, which holds " + (base.index() + 1) + " to " + (base.index() + count));
+                    "index "
+                            + from
+                            + " is not in the log, which holds "
+                            + (base.index() + 1)
+                            + " to "
+                            + (base.index() + count));
         }
         int end = first;
         for (long weight = 0; end < count; end++) {

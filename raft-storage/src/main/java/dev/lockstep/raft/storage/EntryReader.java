@@ -10,13 +10,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads entries from disk, coalescing nearby records into one read. Thread-safe.
- */
+/** Reads entries from disk, coalescing nearby records into one read. Thread-safe. */
 final class EntryReader {
-    /**
-     * The largest gap between two records that one read spans.
-     */
+    /** The largest gap between two records that one read spans. */
     private static final int MOST_GAP_BYTES = 32 << 10;
 
     private static final int MOST_READ_BYTES = 1 << 20;
@@ -30,7 +26,9 @@ final class EntryReader {
     }
 
     /**
-     * Reads a group's entries starting at {@code from}, and stops before the first unreadable or corrupt one. Checksums are verified on every read, since corruption can occur after recovery.
+     * Reads a group's entries starting at {@code from}, and stops before the first unreadable or
+     * corrupt one. Checksums are verified on every read, since corruption can occur after recovery.
+     *
      * @throws IllegalArgumentException if {@code from} is not retained
      * @throws IOException if the first entry cannot be read
      */
@@ -52,7 +50,9 @@ final class EntryReader {
     }
 
     /**
-     * Reads the selected entries, and stops before the first that is unreadable, corrupt or in a freed segment.
+     * Reads the selected entries, and stops before the first that is unreadable, corrupt or in a
+     * freed segment.
+     *
      * @return null if the first entry's segment was freed
      * @throws IOException if the first entry cannot be read
      */
@@ -156,7 +156,11 @@ final class EntryReader {
                 || head.group() != group
                 || head.index() != index) {
             throw new Damage(
-                    "entry " + index + " of the group with key " + Long.toHexString(group) + " has been corrupted since it was written or recovered");
+                    "entry "
+                            + index
+                            + " of the group with key "
+                            + Long.toHexString(group)
+                            + " has been corrupted since it was written or recovered");
         }
         return new Entry(
                 head.term(),

@@ -1,51 +1,31 @@
 package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.DiskFullException;
-import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.RecoveredReplica;
-import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.model.WrittenLog;
-import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
-import dev.lockstep.raft.spi.ReplicaWrite;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.StoredReplica;
-import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Stops the log permanently at its first failed change, or when it is closed. Changes run on the log writer thread; any thread may check the state. */
+/**
+ * Stops the log permanently at its first failed change, or when it is closed. Changes run on the
+ * log writer thread; any thread may check the state.
+ */
 final class FailStopGuard {
-private final Disk disk;
+    private final Disk disk;
     private volatile @Nullable Throwable poison;
 
-FailStopGuard(Disk disk) {
-this.disk = disk;
-}
+    FailStopGuard(Disk disk) {
+        this.disk = disk;
+    }
 
     interface Change {
         void run() throws IOException;
     }
 
     /**
-     * Runs a change. Any failure leaves the disk's contents unknown and stops the log, except a full disk: then each record was either accepted or not, and the in-memory state reflects which.
+     * Runs a change. Any failure leaves the disk's contents unknown and stops the log, except a
+     * full disk: then each record was either accepted or not, and the in-memory state reflects
+     * which.
      */
     void change(Change change) throws IOException {
         try {
@@ -69,11 +49,11 @@ this.disk = disk;
         }
     }
 
-void close() {
-if (poison == null) {
+    void close() {
+        if (poison == null) {
             poison = new IllegalStateException("it was closed");
         }
-}
+    }
 
     private StorageException failed(Throwable cause) {
         OutOfMemoryError shortage = MemoryShortage.causeOf(cause);
@@ -85,8 +65,14 @@ if (poison == null) {
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,
-                        "the log in " + disk + " has stopped: " + cause + ". Unacknowledged writes may or may not be on disk. Nothing " + "is retried, because a failed sync may have dropped the data." + " Check the disk, then restart; acknowledged writes will be " + "recovered."),
+                        "the log in "
+                                + disk
+                                + " has stopped: "
+                                + cause
+                                + ". Unacknowledged writes may or may not be on disk. Nothing "
+                                + "is retried, because a failed sync may have dropped the data."
+                                + " Check the disk, then restart; acknowledged writes will be "
+                                + "recovered."),
                 cause);
     }
-
 }

@@ -1,24 +1,20 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.StorageException;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Locale;
-import java.util.UUID;
 import java.util.regex.Pattern;
 
 /** The names of the identity file, segments and quarantined files. */
 final class FileNames {
-static final String IDENTITY = "identity";
+    static final String IDENTITY = "identity";
 
-/** Marks files that are corrupt or hold data of a replica that was reset. */
-static final String QUARANTINE_PREFIX = "damaged-";
+    /** Marks files that are corrupt or hold data of a replica that was reset. */
+    static final String QUARANTINE_PREFIX = "damaged-";
 
     private static final Pattern SEGMENT = Pattern.compile("wal-[0-9a-f]{16}\\.log");
     private static final int DIGITS_AT = 4;
     private static final int DIGITS_UNTIL = 20;
 
-private FileNames() {}
+    private FileNames() {}
 
     static String segment(long sequence) {
         return String.format(Locale.ROOT, "wal-%016x.log", sequence);
@@ -31,5 +27,4 @@ private FileNames() {}
     static long sequenceOf(String name) {
         return Long.parseUnsignedLong(name.substring(DIGITS_AT, DIGITS_UNTIL), 16);
     }
-
 }

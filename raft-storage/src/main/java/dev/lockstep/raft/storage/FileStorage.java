@@ -14,7 +14,9 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /**
- * Stores the logs and snapshots of all groups of a host in one directory. The groups share a write-ahead log of preallocated, fixed-size segments. {@code docs/internals/disk-format.md} specifies the files.
+ * Stores the logs and snapshots of all groups of a host in one directory. The groups share a
+ * write-ahead log of preallocated, fixed-size segments. {@code docs/internals/disk-format.md}
+ * specifies the files.
  *
  * <p>Instances are immutable; each {@code with} method returns a copy.
  */
@@ -52,7 +54,9 @@ public final class FileStorage implements Storage {
 
     /**
      * Returns storage in a file system directory.
-     * @param directory a directory for this host alone, created on open if it is missing. It must be on a local file system that honours fsync and file locks
+     *
+     * @param directory a directory for this host alone, created on open if it is missing. It must
+     *     be on a local file system that honours fsync and file locks
      */
     public static FileStorage in(Path directory) {
         return new FileStorage(
@@ -68,7 +72,9 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * Returns deterministic storage for simulation. All work runs on the calling thread, so the same calls, disk and random numbers give the same result.
+     * Returns deterministic storage for simulation. All work runs on the calling thread, so the
+     * same calls, disk and random numbers give the same result.
+     *
      * @param disk the directory to use
      * @param random the source of every UUID, nonce and segment generation
      */
@@ -87,7 +93,9 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * Returns a copy with the given size for new segments. The default is 64 MiB. A record that does not fit gets a larger segment.
+     * Returns a copy with the given size for new segments. The default is 64 MiB. A record that
+     * does not fit gets a larger segment.
+     *
      * @param bytes a multiple of 4 KiB, from 8 KiB to 1 GiB
      * @throws IllegalArgumentException if the size is invalid
      */
@@ -96,16 +104,28 @@ public final class FileStorage implements Storage {
                 || bytes > MOST_SEGMENT_BYTES
                 || bytes % SEGMENT_BYTES_STEP != 0) {
             throw new IllegalArgumentException(
-                    "the segment size must be a multiple of " + SEGMENT_BYTES_STEP + " bytes, from " + LEAST_SEGMENT_BYTES + " to " + MOST_SEGMENT_BYTES + ": " + bytes);
+                    "the segment size must be a multiple of "
+                            + SEGMENT_BYTES_STEP
+                            + " bytes, from "
+                            + LEAST_SEGMENT_BYTES
+                            + " to "
+                            + MOST_SEGMENT_BYTES
+                            + ": "
+                            + bytes);
         }
         return new FileStorage(opener, random, executors, bytes, logBytes, snapshotBytesPerSecond);
     }
 
     /**
-     * Returns a copy with the given approximate limit for the total size of all segments. The default is 4 GiB.
+     * Returns a copy with the given approximate limit for the total size of all segments. The
+     * default is 4 GiB.
      *
-     * <p>Entries that pin old segments are copied forward, more aggressively once half of the limit is used. At three quarters, groups are asked to take snapshots. At the limit, {@link LogStore#isFull} returns true, but writes in flight are still accepted.
-     * @param bytes at least four segments; otherwise {@link #open} throws {@link IllegalArgumentException}
+     * <p>Entries that pin old segments are copied forward, more aggressively once half of the limit
+     * is used. At three quarters, groups are asked to take snapshots. At the limit, {@link
+     * LogStore#isFull} returns true, but writes in flight are still accepted.
+     *
+     * @param bytes at least four segments; otherwise {@link #open} throws {@link
+     *     IllegalArgumentException}
      */
     public FileStorage withLogBytes(long bytes) {
         return new FileStorage(
@@ -113,7 +133,10 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * Returns a copy that limits the combined rate at which local and downloaded snapshots are written and read back for verification. This leaves disk and network bandwidth for the log, but a slower snapshot also delays log compaction. By default there is no limit.
+     * Returns a copy that limits the combined rate at which local and downloaded snapshots are
+     * written and read back for verification. This leaves disk and network bandwidth for the log,
+     * but a slower snapshot also delays log compaction. By default there is no limit.
+     *
      * @param bytes bytes per second, or 0 for no limit
      * @throws IllegalArgumentException if the rate is negative
      */
@@ -139,7 +162,8 @@ public final class FileStorage implements Storage {
     }
 
     /**
-     * @param cut whether the end of the log was removed on purpose, so that a missing last segment is not data loss
+     * @param cut whether the end of the log was removed on purpose, so that a missing last segment
+     *     is not data loss
      */
     LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
         if (!executors.equals(Helpers.THREADS)) {
@@ -166,7 +190,13 @@ public final class FileStorage implements Storage {
             throw new StorageException(
                     new Fault(
                             Fault.Code.DISK_FULL,
-                            "cannot start a host in " + disk + ": " + e.getMessage() + ". Nothing is lost and the log is unchanged. Free disk " + "space or make the disk writable, then restart. Do not " + "delete files in that directory."),
+                            "cannot start a host in "
+                                    + disk
+                                    + ": "
+                                    + e.getMessage()
+                                    + ". Nothing is lost and the log is unchanged. Free disk "
+                                    + "space or make the disk writable, then restart. Do not "
+                                    + "delete files in that directory."),
                     e);
         }
     }

@@ -19,9 +19,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * A {@link Disk} backed by a file system directory.
- */
+/** A {@link Disk} backed by a file system directory. */
 final class FileSystemDisk implements Disk {
     private static final Logger LOG = LoggerFactory.getLogger(FileSystemDisk.class);
 
@@ -29,9 +27,7 @@ final class FileSystemDisk implements Disk {
     private final LargeWrites writePolicy = new LargeWrites();
     private final DirectorySync directorySync;
 
-    /**
-     * Whether a direct read has succeeded in this directory.
-     */
+    /** Whether a direct read has succeeded in this directory. */
     private volatile boolean readsPastCache;
 
     private FileSystemDisk(Path directory) {
@@ -39,9 +35,7 @@ final class FileSystemDisk implements Disk {
         this.directorySync = new DirectorySync(directory, () -> openDirectory(directory));
     }
 
-    /**
-     * Opens the directory, creating it durably if it is missing.
-     */
+    /** Opens the directory, creating it durably if it is missing. */
     static FileSystemDisk in(Path directory) throws IOException {
         Path absolute = locate(directory);
         make(absolute, FileSystemDisk::sync);
@@ -106,9 +100,7 @@ final class FileSystemDisk implements Disk {
         }
     }
 
-    /**
-     * The directory's creator may not have synced its parent, or was killed before it could.
-     */
+    /** The directory's creator may not have synced its parent, or was killed before it could. */
     private static void syncMadeByOthers(Path directory, Path parent, Syncing syncing)
             throws IOException {
         try {
@@ -139,7 +131,11 @@ final class FileSystemDisk implements Disk {
             throw new StorageException(
                     new Fault(
                             Fault.Code.DIRECTORY_LOCKED,
-                            directory + " is used by another host, in this or another process. " + "Nothing was changed. Stop that host first, or give this " + "one its own directory. Never copy or delete files in a " + "directory that is in use."));
+                            directory
+                                    + " is used by another host, in this or another process. "
+                                    + "Nothing was changed. Stop that host first, or give this "
+                                    + "one its own directory. Never copy or delete files in a "
+                                    + "directory that is in use."));
         }
         return () -> {
             try (lock) {
@@ -188,7 +184,8 @@ final class FileSystemDisk implements Disk {
     }
 
     /**
-     * Probes direct reads on the identity file. On the file to verify, a disk error would be mistaken for missing support.
+     * Probes direct reads on the identity file. On the file to verify, a disk error would be
+     * mistaken for missing support.
      */
     private boolean readsPastCache() throws IOException {
         if (!readsPastCache) {

@@ -8,21 +8,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and syncs one batch. Tasks run strictly in order, on a background thread or, if not handed over, on the log writer thread when it awaits them.
+ * Writes and syncs one batch. Tasks run strictly in order, on a background thread or, if not handed
+ * over, on the log writer thread when it awaits them.
  */
 final class Flight implements Runnable {
     private final SealedBatch batch;
     private final AtomicBoolean begun = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-    /**
-     * The task that the same thread runs next if this one succeeds.
-     */
+    /** The task that the same thread runs next if this one succeeds. */
     private volatile @Nullable Flight next;
 
-    /**
-     * Whether a background thread runs this task once the previous batch is durable.
-     */
+    /** Whether a background thread runs this task once the previous batch is durable. */
     private boolean isHandedOver;
 
     Flight(SealedBatch batch) {
@@ -35,6 +32,7 @@ final class Flight implements Runnable {
 
     /**
      * Hands the task to a background thread, which starts it once the previous batch is durable.
+     *
      * @param before the previous task, or null if all earlier batches are durable
      * @param writing returns whether it accepted the task
      */
@@ -59,9 +57,7 @@ final class Flight implements Runnable {
         }
     }
 
-    /**
-     * Returns whether this call wrote the batch successfully.
-     */
+    /** Returns whether this call wrote the batch successfully. */
     private boolean write() {
         if (!begun.compareAndSet(false, true)) {
             return false;
@@ -77,6 +73,7 @@ final class Flight implements Runnable {
 
     /**
      * Waits until the batch is durable. All earlier batches must be durable already.
+     *
      * @throws IOException if {@link SealedBatch#write} failed
      */
     void land() throws IOException {
@@ -99,9 +96,7 @@ final class Flight implements Runnable {
         }
     }
 
-    /**
-     * Prevents the write from starting, or waits for it to end.
-     */
+    /** Prevents the write from starting, or waits for it to end. */
     void giveUp() {
         if (!begun.compareAndSet(false, true)) {
             Void unused = ended.exceptionally(e -> null).join();

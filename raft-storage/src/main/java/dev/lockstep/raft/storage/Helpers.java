@@ -6,23 +6,21 @@ import java.util.function.Predicate;
 
 /**
  * The executors for I/O that does not have to run on the log writer thread.
+ *
  * @param preparing preallocates segments, reads ahead and writes the peers file
- * @param writing writes a batch while the next is filled; if it returns false, the log writer thread writes the batch after filling the next
+ * @param writing writes a batch while the next is filled; if it returns false, the log writer
+ *     thread writes the batch after filling the next
  * @param minHandoffBytes the smallest batch that is worth handing to another thread
  */
 record Helpers(Executor preparing, Predicate<Runnable> writing, int minHandoffBytes) {
-    /**
-     * Real threads, shared by all logs. Pooled writers exit after a minute of idleness.
-     */
+    /** Real threads, shared by all logs. Pooled writers exit after a minute of idleness. */
     static final Helpers THREADS =
             new Helpers(Helpers::startThread, Helpers::writeInThread, 128 << 10);
 
     private static final Executor WRITERS =
             Executors.newCachedThreadPool(work -> thread(work, "lockstep-wal-write"));
 
-    /**
-     * Returns executors that write batches on the calling thread, in a deterministic order.
-     */
+    /** Returns executors that write batches on the calling thread, in a deterministic order. */
     static Helpers none(Executor preparing) {
         return new Helpers(preparing, work -> false, 0);
     }

@@ -40,6 +40,7 @@ final class IdentityFile {
 
     /**
      * Reads the identity, or returns null if the directory has none.
+     *
      * @throws StorageException if the file is corrupt or has another format version
      */
     static @Nullable HostIdentity read(Disk disk) throws IOException {
@@ -60,9 +61,7 @@ final class IdentityFile {
         }
     }
 
-    /**
-     * The list has a fixed size, so that the file can be overwritten in place on a full disk.
-     */
+    /** The list has a fixed size, so that the file can be overwritten in place on a full disk. */
     private static List<Long> earlierNonces(ByteBuffer bytes, long boot) {
         List<Long> nonces = new ArrayList<>();
         for (int i = 1; i <= HostIdentity.REMEMBERED; i++) {
@@ -74,9 +73,7 @@ final class IdentityFile {
         return nonces;
     }
 
-    /**
-     * Replaces the file durably.
-     */
+    /** Replaces the file durably. */
     static void write(Disk disk, HostIdentity identity) throws IOException {
         ByteBuffer bytes = FILE.begin();
         bytes.putLong(identity.boot()).putLong(identity.bootNonce());

@@ -1,17 +1,16 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Chooses between direct and buffered I/O for large batches, by recent timings. Direct I/O saves a copy, while the page cache sizes requests to suit the device; on one virtual disk each has led by a quarter at different times. An occasional trial batch uses the other mode and is compared with the batch before it.
+ * Chooses between direct and buffered I/O for large batches, by recent timings. Direct I/O saves a
+ * copy, while the page cache sizes requests to suit the device; on one virtual disk each has led by
+ * a quarter at different times. An occasional trial batch uses the other mode and is compared with
+ * the batch before it.
  */
 final class LargeWrites {
-    /**
-     * Writes per trial. An interval of 16 cost a tenth of the log's throughput.
-     */
+    /** Writes per trial. An interval of 16 cost a tenth of the log's throughput. */
     static final int TRIAL_EVERY = 64;
 
-    /**
-     * The net number of trial wins needed to switch, since a single sync can be slow by chance.
-     */
+    /** The net number of trial wins needed to switch, since a single sync can be slow by chance. */
     static final int LEAD_TO_CHANGE = 3;
 
     private boolean usuallyPastCache = true;
@@ -19,9 +18,7 @@ final class LargeWrites {
     private int lead;
     private int writes;
 
-    /**
-     * Returns whether the next large write should use direct I/O.
-     */
+    /** Returns whether the next large write should use direct I/O. */
     synchronized boolean goPastCache() {
         return usuallyPastCache != isTrial();
     }

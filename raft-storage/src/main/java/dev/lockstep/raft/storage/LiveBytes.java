@@ -3,14 +3,13 @@ package dev.lockstep.raft.storage;
 import java.util.TreeMap;
 
 /**
- * Counts the live entry bytes in each segment. This gives the first needed segment and the cost of cleaning it without a scan of all groups. Used by recovery and then by the log writer thread.
+ * Counts the live entry bytes in each segment. This gives the first needed segment and the cost of
+ * cleaning it without a scan of all groups. Used by recovery and then by the log writer thread.
  */
 final class LiveBytes {
     private final TreeMap<Long, Live> bySegment = new TreeMap<>();
 
-    /**
-     * Caches the last updated segment, which is usually the next one too.
-     */
+    /** Caches the last updated segment, which is usually the next one too. */
     private Live last = new Live(0);
 
     private static final class Live {
@@ -46,9 +45,7 @@ final class LiveBytes {
         }
     }
 
-    /**
-     * Returns the first segment with a live entry, or {@code none} if there is none.
-     */
+    /** Returns the first segment with a live entry, or {@code none} if there is none. */
     long first(long none) {
         Long first = bySegment.higherKey(Place.segment(Place.LOST));
         return first == null ? none : first;

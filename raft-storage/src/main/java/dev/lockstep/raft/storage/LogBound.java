@@ -1,7 +1,9 @@
 package dev.lockstep.raft.storage;
 
 /**
- * The log's size limit and the thresholds that enforce it. Two segments are reserved: one for preallocation, and one for writes that a full log must still accept.
+ * The log's size limit and the thresholds that enforce it. Two segments are reserved: one for
+ * preallocation, and one for writes that a full log must still accept.
+ *
  * @param bytes the limit for all segments, including spare files
  * @param segmentBytes the size of a regular segment
  */
@@ -12,12 +14,18 @@ record LogBound(long bytes, long segmentBytes) {
     LogBound {
         if (bytes < LEAST_SEGMENTS * segmentBytes) {
             throw new IllegalArgumentException(
-                    "the log size limit must be at least " + LEAST_SEGMENTS + " segments of " + segmentBytes + " bytes: " + bytes);
+                    "the log size limit must be at least "
+                            + LEAST_SEGMENTS
+                            + " segments of "
+                            + segmentBytes
+                            + " bytes: "
+                            + bytes);
         }
     }
 
     /**
-     * Returns n such that old segments are cleaned when at most 1/n of them is live. A small log cleans only when it is very cheap, because active groups will soon drop their entries anyway.
+     * Returns n such that old segments are cleaned when at most 1/n of them is live. A small log
+     * cleans only when it is very cheap, because active groups will soon drop their entries anyway.
      */
     int cleanedPart(long used) {
         if (used > usable() / 2) {
@@ -26,23 +34,17 @@ record LogBound(long bytes, long segmentBytes) {
         return used > usable() / 8 ? 8 : 32;
     }
 
-    /**
-     * Returns whether groups should take snapshots to free log space.
-     */
+    /** Returns whether groups should take snapshots to free log space. */
     boolean isCrowded(long used) {
         return used > usable() / 4 * 3;
     }
 
-    /**
-     * Returns whether new proposals should be rejected.
-     */
+    /** Returns whether new proposals should be rejected. */
     boolean isFull(long used) {
         return used > usable();
     }
 
-    /**
-     * Returns whether another spare file fits within the limit.
-     */
+    /** Returns whether another spare file fits within the limit. */
     boolean maySpare(long used, int spares) {
         return used + (spares + 2) * segmentBytes <= bytes;
     }

@@ -14,7 +14,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports every record and every corrupt range of a log to a {@link LogVisitor}. Each batch is checked on its own and against the previous batch's number and directory. Whether the records form a valid Raft log, and what a loss means for a replica, is left to recovery.
+ * Reports every record and every corrupt range of a log to a {@link LogVisitor}. Each batch is
+ * checked on its own and against the previous batch's number and directory. Whether the records
+ * form a valid Raft log, and what a loss means for a replica, is left to recovery.
  */
 final class LogWalk {
     private final Disk disk;
@@ -23,19 +25,13 @@ final class LogWalk {
     private final CRC32C crc = new CRC32C();
     private final ReserveUse reserve = new ReserveUse();
 
-    /**
-     * The number of the last intact batch, or 0 before the first.
-     */
+    /** The number of the last intact batch, or 0 before the first. */
     private long number;
 
-    /**
-     * The directory that the next batch must echo, or null if unknown.
-     */
+    /** The directory that the next batch must echo, or null if unknown. */
     private @Nullable ByteBuffer directory;
 
-    /**
-     * Whether corruption reported since the last intact batch accounts for missing batches.
-     */
+    /** Whether corruption reported since the last intact batch accounts for missing batches. */
     private boolean explained;
 
     LogWalk(Disk disk, UUID host, LogVisitor visitor) {
@@ -51,7 +47,9 @@ final class LogWalk {
             long sequence = FileNames.sequenceOf(names.get(i));
             long next = i == 0 ? sequence : FileNames.sequenceOf(names.get(i - 1)) + 1;
             if (!Segment.mayFollow(next, sequence)) {
-                String what = "its number cannot belong to a segment of this log, so a host will " + "not start here";
+                String what =
+                        "its number cannot belong to a segment of this log, so a host will "
+                                + "not start here";
                 damage(Fault.Code.LOG_GAP, names.get(i), 0, 0, what, List.of(), false);
                 return;
             }
@@ -67,7 +65,8 @@ final class LogWalk {
         }
         long last = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(names.size() - 1));
         if (reserve.provesOneBehind(last)) {
-            String what = "it is missing, but existed before the previous segment's last entries were written";
+            String what =
+                    "it is missing, but existed before the previous segment's last entries were written";
             damage(Fault.Code.LOG_GAP, FileNames.segment(last + 1), 0, 0, what, List.of(), false);
         }
         long first = names.isEmpty() ? 1 : FileNames.sequenceOf(names.get(0));
@@ -118,9 +117,7 @@ final class LogWalk {
         }
     }
 
-    /**
-     * Reports a harmless corrupt header, which does not account for missing batches.
-     */
+    /** Reports a harmless corrupt header, which does not account for missing batches. */
     private void tellHeader(String name, String what) {
         visitor.damage(
                 new StoredDamage(
@@ -133,9 +130,7 @@ final class LogWalk {
                         true));
     }
 
-    /**
-     * Finds the last segment that holds data. Only there can a crash leave a torn batch.
-     */
+    /** Finds the last segment that holds data. Only there can a crash leave a torn batch. */
     private int lastWritten(List<String> names) throws IOException {
         int last = names.size() - 1;
         for (; last > 0; last--) {
@@ -174,9 +169,7 @@ final class LogWalk {
         }
     }
 
-    /**
-     * Given that no intact batch follows, returns whether none was ever durable from here on.
-     */
+    /** Given that no intact batch follows, returns whether none was ever durable from here on. */
     private boolean isEnd(SegmentReader reader, int at, boolean isLast) throws IOException {
         Tail tail = Tail.judge(reader, at);
         if (tail.verdict() == Tail.Verdict.TORN && isLast) {
@@ -194,9 +187,7 @@ final class LogWalk {
         return at;
     }
 
-    /**
-     * Returns the data of the intact batch that starts at the block, or null if there is none.
-     */
+    /** Returns the data of the intact batch that starts at the block, or null if there is none. */
     private static @Nullable ByteBuffer batchAt(SegmentReader reader, int first)
             throws IOException {
         if (reader.state(first) != Blocks.State.INTACT || !reader.beginsBatch(first)) {
@@ -272,7 +263,13 @@ final class LogWalk {
             RecordHead head = RecordHead.read(record);
             RecordHead listed = cursor.next();
             if (!head.equals(listed)) {
-                throw new Damage("record " + (i + 1) + " is " + head + ", but the directory lists " + listed);
+                throw new Damage(
+                        "record "
+                                + (i + 1)
+                                + " is "
+                                + head
+                                + ", but the directory lists "
+                                + listed);
             }
             long offset = Blocks.fileOffset((long) atBlock * Blocks.DATA_BYTES + at);
             if (head.checksum() != checksum(record.limit(head.length()))) {
@@ -309,9 +306,7 @@ final class LogWalk {
                 Payload.wrap(body));
     }
 
-    /**
-     * Reports a corrupt range of one or more batches, with the records that can be identified.
-     */
+    /** Reports a corrupt range of one or more batches, with the records that can be identified. */
     private void lost(SegmentReader reader, int from, int next) throws IOException {
         int bad = from;
         while (bad < next - 1 && reader.state(bad) == Blocks.State.INTACT) {
@@ -342,9 +337,7 @@ final class LogWalk {
         tell(found);
     }
 
-    /**
-     * Returns the trailer of the corrupt batch at {@code from}, or null if it is corrupt too.
-     */
+    /** Returns the trailer of the corrupt batch at {@code from}, or null if it is corrupt too. */
     private static @Nullable BatchFoot foot(SegmentReader reader, int from, int next)
             throws IOException {
         for (int block = from; block < next; block++) {

@@ -10,30 +10,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects records into batches, makes each batch durable with one write and one sync, and rolls over to new segments.
+ * Collects records into batches, makes each batch durable with one write and one sync, and rolls
+ * over to new segments.
  *
- * <p>A batch is written only after the previous batch's sync has returned. Recovery relies on this: an intact batch proves that everything before it was synced. The next batch may be filled during that sync; its records become durable with the following flush.
+ * <p>A batch is written only after the previous batch's sync has returned. Recovery relies on this:
+ * an intact batch proves that everything before it was synced. The next batch may be filled during
+ * that sync; its records become durable with the following flush.
  */
 final class LogWriter {
     private static final int MOST_BATCH_BLOCKS = (4 << 20) / Blocks.BYTES;
 
     /**
-     * A checkpoint up to this size, about 40,000 groups, is one batch and so atomic in a crash. After a partial checkpoint the log needs a new segment, for which the disk may have no space.
+     * A checkpoint up to this size, about 40,000 groups, is one batch and so atomic in a crash.
+     * After a partial checkpoint the log needs a new segment, for which the disk may have no space.
      */
     private static final int MOST_CHECKPOINT_BLOCKS = (16 << 20) / Blocks.BYTES;
 
-    /**
-     * Header, echo, footer and the unused remainders of two blocks.
-     */
+    /** Header, echo, footer and the unused remainders of two blocks. */
     private static final int BATCH_OVERHEAD_BYTES =
             BatchHead.BYTES
                     + BatchDirectory.MOST_ECHOED_BYTES
                     + BatchHead.FOOT_BYTES
                     + 2 * Blocks.DATA_BYTES;
 
-    /**
-     * The maximum directory size per record.
-     */
+    /** The maximum directory size per record. */
     private static final int DIRECTORY_BYTES = 37;
 
     private final Replicas replicas;
@@ -54,14 +54,10 @@ final class LogWriter {
     private long nextNumber;
     private BatchPlace previous;
 
-    /**
-     * The sealed batches that are not yet known to be durable, oldest first.
-     */
+    /** The sealed batches that are not yet known to be durable, oldest first. */
     private final ArrayDeque<Flight> flights = new ArrayDeque<>(2);
 
-    /**
-     * Set while the oldest sealed batch could not be written because the disk is full.
-     */
+    /** Set while the oldest sealed batch could not be written because the disk is full. */
     private @Nullable DiskFullException full;
 
     LogWriter(Recovery recovery, Segments segments, SegmentSupply preallocator, Helpers executors) {
@@ -79,6 +75,7 @@ final class LogWriter {
 
     /**
      * Appends a record, flushing earlier ones first if necessary.
+     *
      * @return its {@link Place}
      */
     long write(RecordDraft record) throws IOException {
@@ -95,9 +92,12 @@ final class LogWriter {
     }
 
     /**
-     * Appends an entry record. The last part of a segment is a reserve for other records, which entries may use only once the next segment exists.
+     * Appends an entry record. The last part of a segment is a reserve for other records, which
+     * entries may use only once the next segment exists.
+     *
      * @return its {@link Place}
-     * @throws DiskFullException if it needs the reserve and the next segment cannot be created; the record is not appended
+     * @throws DiskFullException if it needs the reserve and the next segment cannot be created; the
+     *     record is not appended
      */
     long writeEntry(RecordDraft record) throws IOException {
         if (!fits(record) || isHeldUp()) {
@@ -116,29 +116,24 @@ final class LogWriter {
         return full != null;
     }
 
-    /**
-     * Returns whether all appended records are durable.
-     */
+    /** Returns whether all appended records are durable. */
     boolean isClean() {
         return flights.isEmpty() && batch.isEmpty();
     }
 
-    /**
-     * Returns the disk-full error of a write that awaits a retry, or null if there is none.
-     */
+    /** Returns the disk-full error of a write that awaits a retry, or null if there is none. */
     @Nullable DiskFullException full() {
         return full;
     }
 
-    /**
-     * Registers an index to notify when its in-memory entries become durable.
-     */
+    /** Registers an index to notify when its in-memory entries become durable. */
     void awaitSync(EntryIndex index) {
         unsynced.add(index);
     }
 
     /**
      * Makes all appended records durable.
+     *
      * @throws DiskFullException if the disk is full; the next call retries the same batches
      */
     void flush() throws IOException {
@@ -151,6 +146,7 @@ final class LogWriter {
 
     /**
      * Makes the records appended before this call durable.
+     *
      * @param meanwhile called during the write if the batch is large enough; may append more
      * @throws DiskFullException if the disk is full; all records are kept for a retry
      */
@@ -176,9 +172,7 @@ final class LogWriter {
         land(Math.min(own, flights.size()));
     }
 
-    /**
-     * Completes the current batch and starts the next one after it.
-     */
+    /** Completes the current batch and starts the next one after it. */
     private void seal() {
         SealedBatch sealed =
                 new SealedBatch(batch.seal(segment, nextNumber, previous), segment, nextBlock);
@@ -189,18 +183,14 @@ final class LogWriter {
         flights.addLast(new Flight(sealed));
     }
 
-    /**
-     * Hands the last sealed batch to a background thread.
-     */
+    /** Hands the last sealed batch to a background thread. */
     private void handOverLast() {
         Flight last = flights.removeLast();
         last.handOver(flights.peekLast(), executors.writing());
         flights.addLast(last);
     }
 
-    /**
-     * Waits until the oldest {@code count} sealed batches are durable.
-     */
+    /** Waits until the oldest {@code count} sealed batches are durable. */
     private void land(int count) throws IOException {
         for (int left = count; left > 0; left--) {
             SealedBatch first = flights.element().batch();
@@ -223,15 +213,15 @@ final class LogWriter {
         }
     }
 
-    /**
-     * Cancels pending writes and waits for a running one.
-     */
+    /** Cancels pending writes and waits for a running one. */
     void close() {
         flights.descendingIterator().forEachRemaining(Flight::giveUp);
     }
 
     /**
-     * Returns the first segment still needed once everything is durable: the newest one that starts with a checkpoint and is not after the oldest live entry.
+     * Returns the first segment still needed once everything is durable: the newest one that starts
+     * with a checkpoint and is not after the oldest live entry.
+     *
      * @param kept a segment to retain even if it has no live entries
      */
     long firstNeeded(long kept) {
@@ -239,26 +229,20 @@ final class LogWriter {
         return segments.firstNeededBy(Math.min(live, kept));
     }
 
-    /**
-     * Rolls over to the next segment now and makes its checkpoint durable.
-     */
+    /** Rolls over to the next segment now and makes its checkpoint durable. */
     void beginSegment() throws IOException {
         flush();
         roll(0);
         flush();
     }
 
-    /**
-     * Lowers the batch limits, so that tests can split a checkpoint with few groups.
-     */
+    /** Lowers the batch limits, so that tests can split a checkpoint with few groups. */
     void limitBatches(int blocks, int checkpointBlocks) {
         maxBatchBlocks = blocks;
         maxCheckpointBlocks = checkpointBlocks;
     }
 
-    /**
-     * Returns the active segment.
-     */
+    /** Returns the active segment. */
     Segment segment() {
         return segment;
     }
@@ -280,11 +264,14 @@ final class LogWriter {
     }
 
     /**
-     * Rolls over to the next segment and starts it with a checkpoint of all replicas, so that earlier segments are needed only for their live entries.
+     * Rolls over to the next segment and starts it with a checkpoint of all replicas, so that
+     * earlier segments are needed only for their live entries.
      */
     private void roll(int recordBytes) throws IOException {
         assert batch.isEmpty() : "a batch cannot span segments";
-        segment = preallocator.take(segment.sequence() + 1, blocksFor(checkpointBytes(), recordBytes));
+        segment =
+                preallocator.take(
+                        segment.sequence() + 1, blocksFor(checkpointBytes(), recordBytes));
         segments.add(segment);
         nextBlock = 1;
         batch.beginAt(nextBlock);
@@ -309,9 +296,7 @@ final class LogWriter {
         segments.addCheckpoint(segment.sequence());
     }
 
-    /**
-     * Appends a checkpoint record. The segment was sized to hold the whole checkpoint.
-     */
+    /** Appends a checkpoint record. The segment was sized to hold the whole checkpoint. */
     private void repeat(RecordDraft record) throws IOException {
         if (!fits(record, maxCheckpointBlocks)) {
             try {
@@ -342,7 +327,9 @@ final class LogWriter {
     }
 
     /**
-     * Returns the minimum segment size for a checkpoint and one record. If they exceed a regular segment, or the checkpoint exceeds half of one, the regular size is added. Otherwise a smaller preallocated segment is acceptable, since a full disk may have no space for another.
+     * Returns the minimum segment size for a checkpoint and one record. If they exceed a regular
+     * segment, or the checkpoint exceeds half of one, the regular size is added. Otherwise a
+     * smaller preallocated segment is acceptable, since a full disk may have no space for another.
      */
     private int blocksFor(long checkpointBytes, int recordBytes) {
         int needed = 1 + blocks(checkpointBytes + recordBytes + DIRECTORY_BYTES);

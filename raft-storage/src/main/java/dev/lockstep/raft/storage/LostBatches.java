@@ -7,7 +7,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects corrupt ranges of the log until the next intact batch's number shows how many batches they held. If each range held one batch, its directory is taken from its own trailer or the next batch's echo, or rebuilt from intact records. Each record is then either recovered or identified as lost. Otherwise the extent of the loss is unknown.
+ * Collects corrupt ranges of the log until the next intact batch's number shows how many batches
+ * they held. If each range held one batch, its directory is taken from its own trailer or the next
+ * batch's echo, or rebuilt from intact records. Each record is then either recovered or identified
+ * as lost. Otherwise the extent of the loss is unknown.
  */
 final class LostBatches {
     private final Disk disk;
@@ -29,18 +32,14 @@ final class LostBatches {
         return parts.size();
     }
 
-    /**
-     * Returns whether there is one range, starting where the next batch's predecessor starts.
-     */
+    /** Returns whether there is one range, starting where the next batch's predecessor starts. */
     boolean isOneAt(BatchPlace previous) {
         SalvagedBatch first = parts.get(0);
         return parts.size() == 1
                 && previous.equals(new BatchPlace(first.segment().sequence(), first.from()));
     }
 
-    /**
-     * Returns the batch number of a sole range with an intact trailer, or else {@code unknown}.
-     */
+    /** Returns the batch number of a sole range with an intact trailer, or else {@code unknown}. */
     long numberOfOne(long unknown) {
         BatchFoot foot = parts.size() == 1 ? parts.get(0).foot() : null;
         return foot == null ? unknown : foot.number();
@@ -57,6 +56,7 @@ final class LostBatches {
 
     /**
      * Replays what can be salvaged from all ranges, and clears them.
+     *
      * @param first the number of the first corrupt batch
      * @param missing the number of missing batches, or -1 if unknown
      * @param echo the echo in the batch after the last range; may be empty
@@ -101,9 +101,7 @@ final class LostBatches {
         return !atEnd && echo.hasRemaining() ? echo : null;
     }
 
-    /**
-     * Returns whether every record in the directory could be processed.
-     */
+    /** Returns whether every record in the directory could be processed. */
     private boolean replay(SalvagedBatch part, ByteBuffer directory) throws IOException {
         try {
             replay.salvaged(part, directory.duplicate(), why(part));

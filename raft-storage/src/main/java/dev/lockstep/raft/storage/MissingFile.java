@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 
 /**
  * A placeholder for a missing file. It is empty and rejects writes.
+ *
  * @param name the file name
  */
 record MissingFile(String name) implements Disk.File {

@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens a data directory. Everything is read and validated before anything is written.
  *
- * <p>A new directory gets an identity with boot 0, then its first segment, then boot 1. An identity without segments therefore means an interrupted first open at boot 0, and a lost log at any later boot.
+ * <p>A new directory gets an identity with boot 0, then its first segment, then boot 1. An identity
+ * without segments therefore means an interrupted first open at boot 0, and a lost log at any later
+ * boot.
  */
 final class Opening {
     private final Disk disk;
@@ -26,9 +28,7 @@ final class Opening {
     private final int segmentBlocks;
     private final LogBound bound;
 
-    /**
-     * Whether the end of the log was removed on purpose.
-     */
+    /** Whether the end of the log was removed on purpose. */
     private final boolean cut;
 
     private final List<Segment> segments = new ArrayList<>();
@@ -74,9 +74,7 @@ final class Opening {
         if (identity == null) {
             if (!names.isEmpty()) {
                 throw Refusal.gap(
-                        disk,
-                        FileNames.IDENTITY,
-                        "it is missing, but " + names.get(0) + " exists");
+                        disk, FileNames.IDENTITY, "it is missing, but " + names.get(0) + " exists");
             }
             identity = new HostIdentity(cluster, node, Uuids.draw(random), 0, 0);
         }
@@ -84,7 +82,9 @@ final class Opening {
         checkLogIsThere(names, identity);
         openSegments(names, identity.incarnation());
         Recovery recovery =
-                segments.isEmpty() ? null : new Recovery(disk, node, segments, executors.preparing());
+                segments.isEmpty()
+                        ? null
+                        : new Recovery(disk, node, segments, executors.preparing());
         if (recovery != null && !cut && recovery.lacksLast()) {
             long last = segments.get(segments.size() - 1).sequence();
             segments.add(Segment.missing(last + 1, identity.incarnation()));
@@ -92,7 +92,10 @@ final class Opening {
         }
         if (identity.boot() == 0 && recovery != null && recovery.nextBatchNumber() > 1) {
             throw Refusal.corrupt(
-                    disk, FileNames.IDENTITY, 0, "it is older than the log, which already holds data");
+                    disk,
+                    FileNames.IDENTITY,
+                    0,
+                    "it is older than the log, which already holds data");
         }
         PeerTable peers = PeersFile.find(disk, cluster);
         // Validation is complete. A killed process may have left unsynced directory entries for
@@ -125,7 +128,8 @@ final class Opening {
         SnapshotFiles.deleteAll(disk, recovery.replicas().removedForGood());
         HostIdentity boot = identity.next(random.nextLong());
         IdentityFile.write(disk, boot);
-        return start(lock, boot, recovery, made, new PeerMemory(disk, peers, executors.preparing()));
+        return start(
+                lock, boot, recovery, made, new PeerMemory(disk, peers, executors.preparing()));
     }
 
     private LogStore start(
@@ -148,16 +152,15 @@ final class Opening {
             recovery.beginAnew(random);
         }
         SharedLog log =
-                new SharedLog(disk, lock, boot, recovery, preallocator, bound, random, peers, executors);
+                new SharedLog(
+                        disk, lock, boot, recovery, preallocator, bound, random, peers, executors);
         if (recovery.needsNewSegment()) {
             log.beginSegment();
         }
         return log;
     }
 
-    /**
-     * Opens all segments. Recovery determines whether any before the first were freed or lost.
-     */
+    /** Opens all segments. Recovery determines whether any before the first were freed or lost. */
     private void openSegments(List<String> names, UUID host) throws IOException {
         long next = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(0));
         for (String name : names) {
@@ -196,7 +199,9 @@ final class Opening {
             throws StorageException {
         if (names.isEmpty() && identity.boot() > 0) {
             throw Refusal.gap(
-                    disk, FileNames.segment(1), "it is missing, although the host has started " + identity.boot() + " times");
+                    disk,
+                    FileNames.segment(1),
+                    "it is missing, although the host has started " + identity.boot() + " times");
         }
     }
 }

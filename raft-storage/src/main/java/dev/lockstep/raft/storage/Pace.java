@@ -5,7 +5,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Limits I/O to a number of bytes per second, so that snapshots leave disk bandwidth for the log. Callers wait after each transfer. Thread-safe.
+ * Limits I/O to a number of bytes per second, so that snapshots leave disk bandwidth for the log.
+ * Callers wait after each transfer. Thread-safe.
  */
 final class Pace {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
@@ -14,9 +15,7 @@ final class Pace {
     private final LongSupplier nanoTime;
     private final LongConsumer pause;
 
-    /**
-     * The time at which the bytes transferred so far are within the rate.
-     */
+    /** The time at which the bytes transferred so far are within the rate. */
     private long freeNanos;
 
     /**

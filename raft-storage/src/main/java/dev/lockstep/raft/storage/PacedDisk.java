@@ -6,9 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/**
- * Rate-limits the writing and verification of snapshots. Other operations pass through.
- */
+/** Rate-limits the writing and verification of snapshots. Other operations pass through. */
 final class PacedDisk implements Disk {
     private final Disk disk;
     private final Pace limiter;

@@ -16,31 +16,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks peers' boots against the {@code peers} file, and is its only writer. A recorded boot is accepted at once, without I/O. New boots wait for a background write, which covers all that have arrived. A failed write is retried when a peer next connects; each write replaces the whole file, so none depends on a failed sync.
+ * Checks peers' boots against the {@code peers} file, and is its only writer. A recorded boot is
+ * accepted at once, without I/O. New boots wait for a background write, which covers all that have
+ * arrived. A failed write is retried when a peer next connects; each write replaces the whole file,
+ * so none depends on a failed sync.
  */
 final class PeerMemory implements PeerBoots, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMemory.class);
 
-    /**
-     * Bounds the requests that pile up when peers keep reconnecting while the disk hangs.
-     */
+    /** Bounds the requests that pile up when peers keep reconnecting while the disk hangs. */
     private static final int MOST_WAITING = 256;
 
     private final Disk disk;
     private final Executor executor;
 
-    /**
-     * The table that boots are checked against, including those not yet durable.
-     */
+    /** The table that boots are checked against, including those not yet durable. */
     private PeerTable seen;
 
     private PeerTable durable;
     private List<Question> waiting = new ArrayList<>();
     private boolean writing;
 
-    /**
-     * Completes when no write is running.
-     */
+    /** Completes when no write is running. */
     private CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
 
     /** Set once the host stops. */
@@ -125,9 +122,7 @@ final class PeerMemory implements PeerBoots, Closeable {
         requests.forEach(request -> request.answer(closed()));
     }
 
-    /**
-     * Writes the table and returns null once it is durable, or the fault.
-     */
+    /** Writes the table and returns null once it is durable, or the fault. */
     private @Nullable Fault write(PeerTable next) {
         try {
             PeersFile.write(disk, next);
@@ -144,9 +139,7 @@ final class PeerMemory implements PeerBoots, Closeable {
         }
     }
 
-    /**
-     * Marks the writer as idle and returns the requests that it did not handle.
-     */
+    /** Marks the writer as idle and returns the requests that it did not handle. */
     private synchronized List<Question> end() {
         writing = false;
         written.complete(null);
@@ -156,7 +149,8 @@ final class PeerMemory implements PeerBoots, Closeable {
     }
 
     /**
-     * Waits uninterruptibly for a running write, because another host may own the directory afterwards.
+     * Waits uninterruptibly for a running write, because another host may own the directory
+     * afterwards.
      */
     @Override
     public void close() {
@@ -171,17 +165,23 @@ final class PeerMemory implements PeerBoots, Closeable {
     private Fault noRoom(DiskFullException why) {
         return refusal(
                 Fault.Code.DISK_FULL,
-                "could not be written because the disk is full: " + why.getMessage() + ". Free disk space; the write is retried when a peer connects");
+                "could not be written because the disk is full: "
+                        + why.getMessage()
+                        + ". Free disk space; the write is retried when a peer connects");
     }
 
     private Fault failed(Throwable cause) {
         OutOfMemoryError shortage = MemoryShortage.causeOf(cause);
         if (shortage != null) {
             return refusal(
-                    "could not be written: " + MemoryShortage.describe(shortage) + " if this recurs; the write is retried when a peer connects");
+                    "could not be written: "
+                            + MemoryShortage.describe(shortage)
+                            + " if this recurs; the write is retried when a peer connects");
         }
         return refusal(
-                "could not be written: " + cause + ". Check the disk; the write is retried when a peer connects");
+                "could not be written: "
+                        + cause
+                        + ". Check the disk; the write is retried when a peer connects");
     }
 
     private Fault hangs() {
@@ -199,6 +199,13 @@ final class PeerMemory implements PeerBoots, Closeable {
     private Fault refusal(Fault.Code code, String why) {
         return new Fault(
                 code,
-                PeersFile.NAME + " in " + disk + " " + why + ". Nothing is lost, but that host rejects newly started peers, " + "because it could not detect if their directories were later replaced" + " by older copies.");
+                PeersFile.NAME
+                        + " in "
+                        + disk
+                        + " "
+                        + why
+                        + ". Nothing is lost, but that host rejects newly started peers, "
+                        + "because it could not detect if their directories were later replaced"
+                        + " by older copies.");
     }
 }

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The latest boot of each peer directory.
  *
- * <p>A node's new directory does not evict its earlier ones. Otherwise a stale copy of an earlier directory would be accepted as unknown. Each directory is checked on its own, because returning to an earlier one with a later boot is harmless: the wrong disk was mounted in between.
+ * <p>A node's new directory does not evict its earlier ones. Otherwise a stale copy of an earlier
+ * directory would be accepted as unknown. Each directory is checked on its own, because returning
+ * to an earlier one with a later boot is harmless: the wrong disk was mounted in between.
+ *
  * @param boots one per directory, least recently changed first
  */
 record PeerTable(List<HostIdentity> boots) {
@@ -25,9 +28,7 @@ record PeerTable(List<HostIdentity> boots) {
         return boots.contains(peer.withoutPast());
     }
 
-    /**
-     * Returns the reason to reject the boot, or null if it is acceptable.
-     */
+    /** Returns the reason to reject the boot, or null if it is acceptable. */
     @Nullable Fault conflictOf(HostIdentity peer) {
         for (HostIdentity seen : boots) {
             if (peer.isOfSameDirectory(seen)) {
@@ -37,9 +38,7 @@ record PeerTable(List<HostIdentity> boots) {
         return null;
     }
 
-    /**
-     * Returns a table with the boot added, evicting the least recently changed at a limit.
-     */
+    /** Returns a table with the boot added, evicting the least recently changed at a limit. */
     PeerTable with(HostIdentity peer) {
         List<HostIdentity> next = new ArrayList<>(boots);
         next.removeIf(peer::isOfSameDirectory);

@@ -15,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the {@code peers} file, which is replaced for each new peer boot. After the envelope:
+ * Reads and writes the {@code peers} file, which is replaced for each new peer boot. After the
+ * envelope:
  *
  * <pre>
  *  20  u32      how many follow, at most 1,024, the one that changed least recently first
@@ -35,16 +36,20 @@ final class PeersFile {
             WholeFile.ENVELOPE_BYTES + 4 + PeerTable.MOST * LARGEST_ENTRY_BYTES;
 
     private static final String WHAT_NOW =
-            " No votes or entries are lost. The next start renames the file to " + DAMAGED + " and creates an empty one. Until a peer has connected from its correct " + "directory, this host cannot detect that directory's replacement by an " + "older copy.";
+            " No votes or entries are lost. The next start renames the file to "
+                    + DAMAGED
+                    + " and creates an empty one. Until a peer has connected from its correct "
+                    + "directory, this host cannot detect that directory's replacement by an "
+                    + "older copy.";
 
     private static final WholeFile FILE =
-            new WholeFile(
-                    NAME, 0x4c4f434b53545042L, 1, MOST_BYTES, "peers file", WHAT_NOW);
+            new WholeFile(NAME, 0x4c4f434b53545042L, 1, MOST_BYTES, "peers file", WHAT_NOW);
 
     private PeersFile() {}
 
     /**
      * Reads the table, which is empty if the file does not exist.
+     *
      * @throws StorageException if the file is corrupt or has another format version
      */
     static PeerTable read(Disk disk, ClusterId cluster) throws IOException {
@@ -78,7 +83,9 @@ final class PeersFile {
     }
 
     /**
-     * Reads the table at startup. Corruption is tolerated, since it costs only the detection of stale peer directories.
+     * Reads the table at startup. Corruption is tolerated, since it costs only the detection of
+     * stale peer directories.
+     *
      * @return null if the file is corrupt or a read fails
      * @throws StorageException if it has another format version
      * @throws IOException if it cannot be opened, which does not imply corruption
@@ -104,9 +111,7 @@ final class PeersFile {
         FILE.removeAside(disk);
     }
 
-    /**
-     * Replaces the file durably.
-     */
+    /** Replaces the file durably. */
     static void write(Disk disk, PeerTable table) throws IOException {
         ByteBuffer bytes = FILE.begin();
         bytes.putInt(table.boots().size());

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Packs a record's location into a {@code long}, since the index holds millions of them. The upper half is the segment's sequence number; the lower half is the offset in its data bytes, excluding block headers.
+ * Packs a record's location into a {@code long}, since the index holds millions of them. The upper
+ * half is the segment's sequence number; the lower half is the offset in its data bytes, excluding
+ * block headers.
  */
 final class Place {
-    /**
-     * The location of an entry whose data is lost. Segment numbers start at 1.
-     */
+    /** The location of an entry whose data is lost. Segment numbers start at 1. */
     static final long LOST = 0;
 
     private Place() {}

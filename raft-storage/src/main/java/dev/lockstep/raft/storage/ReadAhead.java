@@ -8,7 +8,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads files sequentially in chunks. While the caller processes one chunk, the next is read and checksummed in the background. Not thread-safe.
+ * Reads files sequentially in chunks. While the caller processes one chunk, the next is read and
+ * checksummed in the background. Not thread-safe.
  */
 final class ReadAhead {
     private final Executor executor;
@@ -17,9 +18,7 @@ final class ReadAhead {
     private Blocks chunk;
     private Blocks next;
 
-    /**
-     * The first block of the chunk being read into {@link #next}.
-     */
+    /** The first block of the chunk being read into {@link #next}. */
     private int nextFrom;
 
     private @Nullable CompletableFuture<Integer> fetched;
@@ -38,24 +37,21 @@ final class ReadAhead {
         this.executor = executor;
     }
 
-    /**
-     * Switches to another file.
-     */
+    /** Switches to another file. */
     void on(Disk.File other, long itsGeneration) {
         forget();
         file = other;
         generation = itsGeneration;
     }
 
-    /**
-     * Returns the last chunk read, which is valid until the next read.
-     */
+    /** Returns the last chunk read, which is valid until the next read. */
     Blocks chunk() {
         return chunk;
     }
 
     /**
      * Reads up to one chunk.
+     *
      * @return the bytes read, fewer than requested at the end of the file
      */
     int read(int from, int blocks) throws IOException {
@@ -113,9 +109,7 @@ final class ReadAhead {
         }
     }
 
-    /**
-     * Waits for an unneeded prefetch to end, so that its buffer can be reused.
-     */
+    /** Waits for an unneeded prefetch to end, so that its buffer can be reused. */
     private void forget() {
         if (fetched != null) {
             try {

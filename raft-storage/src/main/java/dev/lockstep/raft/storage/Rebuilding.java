@@ -16,9 +16,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rebuilds replicas from log records, and rejects records that no correct writer could have produced.
+ * Rebuilds replicas from log records, and rejects records that no correct writer could have
+ * produced.
  *
- * <p>Lost records can make a replica's whole state unknown (see {@link Doubt}). Its later records are then skipped until a checkpoint restates it.
+ * <p>Lost records can make a replica's whole state unknown (see {@link Doubt}). Its later records
+ * are then skipped until a checkpoint restates it.
  */
 final class Rebuilding {
     private final NodeId node;
@@ -27,41 +29,27 @@ final class Rebuilding {
     private final TreeSet<Long> checkpoints = new TreeSet<>();
     private long segment;
 
-    /**
-     * Caches the replica of the last record, which usually owns the next one too.
-     */
+    /** Caches the replica of the last record, which usually owns the next one too. */
     private @Nullable ReplicaLog latest;
 
-    /**
-     * Whether the current segment's checkpoint has not ended yet.
-     */
+    /** Whether the current segment's checkpoint has not ended yet. */
     private boolean inCheckpoint;
 
     private boolean checkpointIsWhole;
 
-    /**
-     * Whether the end of the first segment's checkpoint was read or identified.
-     */
+    /** Whether the end of the first segment's checkpoint was read or identified. */
     private boolean beginsWithCheckpoint;
 
-    /**
-     * The groups with a REPLICA record in the current checkpoint.
-     */
+    /** The groups with a REPLICA record in the current checkpoint. */
     private final TreeSet<Long> saidHere = new TreeSet<>();
 
-    /**
-     * The groups built from the current checkpoint, whose records there are not redundant.
-     */
+    /** The groups built from the current checkpoint, whose records there are not redundant. */
     private final TreeSet<Long> builtHere = new TreeSet<>();
 
-    /**
-     * The groups that the current checkpoint lists as lost except for their key.
-     */
+    /** The groups that the current checkpoint lists as lost except for their key. */
     private final TreeMap<Long, Loss> keysHere = new TreeMap<>();
 
-    /**
-     * The groups whose REPLICA record in the current checkpoint is lost.
-     */
+    /** The groups whose REPLICA record in the current checkpoint is lost. */
     private final TreeSet<Long> lostHere = new TreeSet<>();
 
     Rebuilding(NodeId node, Replicas replicas, long firstSegment) {
@@ -74,9 +62,7 @@ final class Rebuilding {
         return checkpoints;
     }
 
-    /**
-     * Sets the segment that the following records belong to.
-     */
+    /** Sets the segment that the following records belong to. */
     void in(long sequence) {
         if (sequence != segment) {
             segment = sequence;
@@ -89,9 +75,7 @@ final class Rebuilding {
         }
     }
 
-    /**
-     * Returns whether the last segment's checkpoint is incomplete.
-     */
+    /** Returns whether the last segment's checkpoint is incomplete. */
     boolean endsInCheckpoint() {
         return inCheckpoint;
     }
@@ -149,9 +133,7 @@ final class Rebuilding {
         }
     }
 
-    /**
-     * Handles a corrupt record that is known only from the batch directory.
-     */
+    /** Handles a corrupt record that is known only from the batch directory. */
     void lost(RecordHead head, Loss why) throws Damage, StorageException {
         long key = head.group();
         if (head.kind() == RecordKind.CHECKPOINT_END) {
@@ -223,6 +205,7 @@ final class Rebuilding {
 
     /**
      * Finishes the replay.
+     *
      * @param beforeFirst the loss to report for data that was in segments before the first
      * @return whether it is known which replicas those segments held
      */
@@ -263,7 +246,10 @@ final class Rebuilding {
             demand(
                     head.index() == replicas.size()
                             ? null
-                            : "the checkpoint lists " + head.index() + " replicas, but the log has " + replicas.size());
+                            : "the checkpoint lists "
+                                    + head.index()
+                                    + " replicas, but the log has "
+                                    + replicas.size());
             checkpoints.add(segment);
             replicas.allKnown(keysHere, others);
         } else if (others != null) {
@@ -277,7 +263,9 @@ final class Rebuilding {
                         .everything(
                                 new Loss(
                                         Fault.Code.LOG_CORRUPT,
-                                        FileNames.segment(segment) + ": the checkpoint written after earlier corruption " + "is damaged",
+                                        FileNames.segment(segment)
+                                                + ": the checkpoint written after earlier corruption "
+                                                + "is damaged",
                                         false));
             }
         }
@@ -285,9 +273,7 @@ final class Rebuilding {
         beginsWithCheckpoint |= segment == firstSegment;
     }
 
-    /**
-     * Drops replicas that are readable now but were lost when the checkpoint was written.
-     */
+    /** Drops replicas that are readable now but were lost when the checkpoint was written. */
     private void forgetThoseGivenUp(boolean ofAnyKey) {
         for (ReplicaLog replica : replicas.sorted()) {
             boolean wasGivenUp = ofAnyKey || keysHere.containsKey(replica.key());
@@ -345,7 +331,12 @@ final class Rebuilding {
         String expected = reported.summary(replica.lastTimestampMillis());
         if (!expected.equals(replica.summary())) {
             throw new Damage(
-                    "group '" + reported.group() + "' is recorded as " + expected + ", but earlier records give " + replica.summary());
+                    "group '"
+                            + reported.group()
+                            + "' is recorded as "
+                            + expected
+                            + ", but earlier records give "
+                            + replica.summary());
         }
     }
 
@@ -353,14 +344,18 @@ final class Rebuilding {
      * @param describes whether the record may describe entries that were not replayed
      * @param before the replica as replayed so far, or null if there is none
      */
-    private ReplicaLog made(ReplicaRecord reported, boolean describes, @Nullable ReplicaLog before) {
+    private ReplicaLog made(
+            ReplicaRecord reported, boolean describes, @Nullable ReplicaLog before) {
         ReplicaLog made =
                 new ReplicaLog(
                         reported.group(),
                         new ReplicaId(node, reported.incarnation()),
                         describes
                                 ? new EntryIndex(
-                                        reported.base(), reported.terms(), reported.last(), replicas.live())
+                                        reported.base(),
+                                        reported.terms(),
+                                        reported.last(),
+                                        replicas.live())
                                 : new EntryIndex(reported.base(), replicas.live()));
         made.sawTimestamp(reported.lastTimestampMillis());
         if (before != null && before.id().equals(made.id())) {

@@ -10,32 +10,23 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A reusable encoder that holds one record at a time. It encodes the header and body; an entry's payload is copied only once, directly into the batch.
+ * A reusable encoder that holds one record at a time. It encodes the header and body; an entry's
+ * payload is copied only once, directly into the batch.
  */
 final class RecordDraft implements BatchDirectory.Listed {
-    /**
-     * The size of an entry record without its payload.
-     */
+    /** The size of an entry record without its payload. */
     static final int ENTRY_OVERHEAD_BYTES = RecordHead.BYTES + 1 + Long.BYTES;
 
-    /**
-     * A flag in the term of CHECKPOINT_END: written by a recovery that found corruption.
-     */
+    /** A flag in the term of CHECKPOINT_END: written by a recovery that found corruption. */
     static final long AFTER_DAMAGE = 1;
 
-    /**
-     * A flag in the term of CHECKPOINT_END: unknown groups may have been lost entirely.
-     */
+    /** A flag in the term of CHECKPOINT_END: unknown groups may have been lost entirely. */
     static final long GROUPS_LOST = 2;
 
-    /**
-     * The term of a LOST record for a replica that was removed.
-     */
+    /** The term of a LOST record for a replica that was removed. */
     static final long REMOVED = 1;
 
-    /**
-     * An upper bound on a REPLICA record without its terms and reset reason.
-     */
+    /** An upper bound on a REPLICA record without its terms and reset reason. */
     private static final int REPLICA_BYTES = 512;
 
     private final CRC32C crc = new CRC32C();
@@ -94,17 +85,13 @@ final class RecordDraft implements BatchDirectory.Listed {
         return finish(Payload.EMPTY);
     }
 
-    /**
-     * Encodes that only a group's key is left.
-     */
+    /** Encodes that only a group's key is left. */
     RecordDraft lost(long key, long keptUpTo) {
         begin(RecordKind.LOST, key, 0, keptUpTo);
         return finish(Payload.EMPTY);
     }
 
-    /**
-     * Encodes a tombstone, which invalidates all earlier records of the group.
-     */
+    /** Encodes a tombstone, which invalidates all earlier records of the group. */
     RecordDraft removed(long key) {
         begin(RecordKind.LOST, key, REMOVED, 0);
         return finish(Payload.EMPTY);

@@ -15,7 +15,9 @@ import java.nio.ByteBuffer;
  *  33       body
  * </pre>
  *
- *  Only the block checksums cover the location. An entry's record checksum is therefore the same on every host, and can validate a peer's copy of a corrupt entry.
+ * Only the block checksums cover the location. An entry's record checksum is therefore the same on
+ * every host, and can validate a peer's copy of a corrupt entry.
+ *
  * @param length the size of the whole record
  * @param checksum the CRC-32C of the record
  * @param kind the record type
@@ -29,9 +31,7 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
     static final int CHECKSUM_AT = 4;
     static final int KIND_AT = 8;
 
-    /**
-     * A faster {@code equals}, since recovery compares every record of the log.
-     */
+    /** A faster {@code equals}, since recovery compares every record of the log. */
     boolean isSame(RecordHead other) {
         return checksum == other.checksum
                 && index == other.index
@@ -41,9 +41,7 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
                 && term == other.term;
     }
 
-    /**
-     * Reads a header and advances the buffer past it.
-     */
+    /** Reads a header and advances the buffer past it. */
     static RecordHead read(ByteBuffer from) throws Damage {
         int length = from.getInt();
         int checksum = from.getInt();
@@ -52,6 +50,19 @@ record RecordHead(int length, int checksum, RecordKind kind, long group, long te
                 length, checksum, kind, from.getLong(), from.getLong(), from.getLong());
     }
 
-@Override
-public String toString() { return kind + " " + term + ":" + index + " (group key " + Long.toHexString(group) + ", " + length + " bytes, checksum " + Integer.toHexString(checksum) + ")"; }
+    @Override
+    public String toString() {
+        return kind
+                + " "
+                + term
+                + ":"
+                + index
+                + " (group key "
+                + Long.toHexString(group)
+                + ", "
+                + length
+                + " bytes, checksum "
+                + Integer.toHexString(checksum)
+                + ")";
+    }
 }

@@ -1,38 +1,22 @@
 package dev.lockstep.raft.storage;
 
-/**
- * The types of log record. The codes are stored on disk and never change.
- */
+/** The types of log record. The codes are stored on disk and never change. */
 enum RecordKind {
-    /**
-     * Declares a replica and summarizes its log.
-     */
+    /** Declares a replica and summarizes its log. */
     REPLICA(1),
-    /**
-     * The group's bootstrap record.
-     */
+    /** The group's bootstrap record. */
     FOUNDING(2),
     /** Term and vote. */
     HARD_STATE(3),
-    /**
-     * Drops the entries at and after an index.
-     */
+    /** Drops the entries at and after an index. */
     TRUNCATE(4),
-    /**
-     * A log entry. If the log already has its position, this copy replaces the original.
-     */
+    /** A log entry. If the log already has its position, this copy replaces the original. */
     ENTRY(5),
-    /**
-     * Ends the checkpoint at the start of a segment.
-     */
+    /** Ends the checkpoint at the start of a segment. */
     CHECKPOINT_END(6),
-    /**
-     * Drops the entries up to and including a position, which becomes the log's base.
-     */
+    /** Drops the entries up to and including a position, which becomes the log's base. */
     BASE(7),
-    /**
-     * Keeps the key of a group whose replica was lost or removed.
-     */
+    /** Keeps the key of a group whose replica was lost or removed. */
     LOST(8);
 
     private static final RecordKind[] BY_CODE = {

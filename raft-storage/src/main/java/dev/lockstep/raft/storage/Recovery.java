@@ -17,21 +17,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the log. The constructor reads and validates all segments and changes nothing; {@link #settle} then erases a torn batch and makes the tail durable.
+ * Recovers the log. The constructor reads and validates all segments and changes nothing; {@link
+ * #settle} then erases a torn batch and makes the tail durable.
  *
- * <p>A segment is first written only after the previous segment's last batch is synced. So only the last written segment can end in a torn batch, and any after it were preallocated and never used.
+ * <p>A segment is first written only after the previous segment's last batch is synced. So only the
+ * last written segment can end in a torn batch, and any after it were preallocated and never used.
  */
 final class Recovery {
     private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
 
-    /**
-     * The kernel reads a whole page before it writes part of one.
-     */
+    /** The kernel reads a whole page before it writes part of one. */
     private static final int PAGE_BLOCKS = DirectChannel.MOST_UNIT_BYTES / Blocks.BYTES;
 
-    /**
-     * The maximum number of reset groups to name in the log message.
-     */
+    /** The maximum number of reset groups to name in the log message. */
     private static final int NAMED_GROUPS = 3;
 
     private final Disk disk;
@@ -44,9 +42,7 @@ final class Recovery {
     private final int tailSegment;
     private final boolean needsNewSegment;
 
-    /**
-     * Whether data is lost at or after the end of the recovered log.
-     */
+    /** Whether data is lost at or after the end of the recovered log. */
     private boolean lostAtEnd;
 
     private int current;
@@ -91,7 +87,11 @@ final class Recovery {
                         new Loss(
                                 Fault.Code.LOG_GAP,
                                 FileNames.segment(first - 1)
-                                        + " in " + disk + ": it is missing, or was corrupt and quarantined, but " + FileNames.segment(first) + " needs data from it or before it",
+                                        + " in "
+                                        + disk
+                                        + ": it is missing, or was corrupt and quarantined, but "
+                                        + FileNames.segment(first)
+                                        + " needs data from it or before it",
                                 false));
         this.needsNewSegment =
                 lostAtEnd
@@ -103,7 +103,8 @@ final class Recovery {
     }
 
     /**
-     * Returns whether a full segment without a header may have been truncated. Only the header records the length, but a file as long as another segment is assumed complete.
+     * Returns whether a full segment without a header may have been truncated. Only the header
+     * records the length, but a file as long as another segment is assumed complete.
      */
     private boolean mayLackItsEnd(Segment last) {
         return last.state() == Segment.State.HEADLESS
@@ -115,9 +116,7 @@ final class Recovery {
                                                 && each.blocks() == last.blocks());
     }
 
-    /**
-     * A read error may be transient, so it fails the open instead of resetting a replica.
-     */
+    /** A read error may be transient, so it fails the open instead of resetting a replica. */
     private void refuseWhatMayBeReadableYet() throws StorageException {
         List<Loss> losses = new ArrayList<>(replicas.losses());
         for (ReplicaLog replica : replicas.sorted()) {
@@ -132,7 +131,8 @@ final class Recovery {
     }
 
     /**
-     * Resets each replica that lost essential state. The resets become durable with the next segment's checkpoint.
+     * Resets each replica that lost essential state. The resets become durable with the next
+     * segment's checkpoint.
      */
     void beginAnew(RandomGenerator random) {
         long last = segments.get(segments.size() - 1).sequence();
@@ -160,13 +160,12 @@ final class Recovery {
         replicas.setAfterDamage(true);
     }
 
-    /**
-     * Logs one message for all groups, since there may be thousands.
-     */
+    /** Logs one message for all groups, since there may be thousands. */
     private static void tell(List<GroupId> begun, Fault first) {
         int more = Math.max(0, begun.size() - NAMED_GROUPS);
         LOG.error(
-                "Reset the replicas of {} of this host's groups after data loss: " + "{}{}. Each group's status gives the cause. The first is: {}",
+                "Reset the replicas of {} of this host's groups after data loss: "
+                        + "{}{}. Each group's status gives the cause. The first is: {}",
                 begun.size(),
                 begun.subList(0, begun.size() - more),
                 more == 0 ? "" : " and " + more + " more",
@@ -174,22 +173,19 @@ final class Recovery {
     }
 
     /**
-     * Returns whether the log must continue in a new segment. Nothing is appended after corruption in the same segment, and a checkpoint must record the recovered state.
+     * Returns whether the log must continue in a new segment. Nothing is appended after corruption
+     * in the same segment, and a checkpoint must record the recovered state.
      */
     boolean needsNewSegment() {
         return needsNewSegment;
     }
 
-    /**
-     * Returns whether a segment provably existed after the last one found.
-     */
+    /** Returns whether a segment provably existed after the last one found. */
     boolean lacksLast() {
         return replay.provesOneBehind(segments.get(segments.size() - 1));
     }
 
-    /**
-     * Returns the segments that start with a complete checkpoint.
-     */
+    /** Returns the segments that start with a complete checkpoint. */
     NavigableSet<Long> checkpoints() {
         return replay.checkpoints();
     }
@@ -202,9 +198,7 @@ final class Recovery {
         return damaged;
     }
 
-    /**
-     * Returns the segment of the last batch, where writing continues.
-     */
+    /** Returns the segment of the last batch, where writing continues. */
     Segment current() {
         return segments.get(current);
     }
@@ -221,31 +215,23 @@ final class Recovery {
         return scan.last();
     }
 
-    /**
-     * Returns the directory that the next batch must echo, which may be empty.
-     */
+    /** Returns the directory that the next batch must echo, which may be empty. */
     ByteBuffer lastDirectory() {
         return scan.lastDirectory();
     }
 
-    /**
-     * Returns the preallocated segment after the current one, or null if there is none.
-     */
+    /** Returns the preallocated segment after the current one, or null if there is none. */
     @Nullable Segment prepared() {
         Segment next = current + 1 < segments.size() ? segments.get(current + 1) : null;
         return next != null && next.state() == Segment.State.USABLE ? next : null;
     }
 
-    /**
-     * Returns the segments up to the current one, including placeholders for lost ones.
-     */
+    /** Returns the segments up to the current one, including placeholders for lost ones. */
     List<Segment> used() {
         return segments.subList(0, current + 1);
     }
 
-    /**
-     * Returns the remaining unused segments, which are recreated when they are needed.
-     */
+    /** Returns the remaining unused segments, which are recreated when they are needed. */
     List<Segment> superfluous() {
         int first = current + (prepared() == null ? 1 : 2);
         return segments.subList(Math.min(first, segments.size()), segments.size());
@@ -254,7 +240,10 @@ final class Recovery {
     /**
      * Makes the recovered log durable before replicas act on it.
      *
-     * <p>A killed process may have written its last batch without syncing it. That batch is rewritten first, because a failed sync leaves pages that look clean but are not on disk. A torn batch is erased, or its blocks could pass for part of a later batch torn at the same location.
+     * <p>A killed process may have written its last batch without syncing it. That batch is
+     * rewritten first, because a failed sync leaves pages that look clean but are not on disk. A
+     * torn batch is erased, or its blocks could pass for part of a later batch torn at the same
+     * location.
      */
     void settle() throws IOException {
         tellOfHeaders();
@@ -268,15 +257,15 @@ final class Recovery {
         segment.file().sync();
     }
 
-    /**
-     * Corrupt headers are not repaired; each open reconstructs them from the batches.
-     */
+    /** Corrupt headers are not repaired; each open reconstructs them from the batches. */
     private void tellOfHeaders() {
         for (Segment segment : segments) {
             if (segment.state() == Segment.State.HEADLESS) {
                 damaged.found(segment.sequence());
                 LOG.warn(
-                        "{} in {}: its header is corrupt. Nothing is lost, because it" + " was reconstructed from the segment's batches. Check the " + "disk",
+                        "{} in {}: its header is corrupt. Nothing is lost, because it"
+                                + " was reconstructed from the segment's batches. Check the "
+                                + "disk",
                         segment.name(),
                         disk);
             }
@@ -292,9 +281,7 @@ final class Recovery {
         }
     }
 
-    /**
-     * Verifies the blocks again, so that a bad read is never written over intact data.
-     */
+    /** Verifies the blocks again, so that a bad read is never written over intact data. */
     private void readAgain(Segment segment, int block, int count, Blocks into) throws IOException {
         long position = (long) block * Blocks.BYTES;
         int whole = 0;
@@ -318,7 +305,8 @@ final class Recovery {
 
     private void cut(Segment segment) throws IOException {
         LOG.info(
-                "{} in {}: discarding the batch at offset {}, which a crash " + "interrupted before it was acknowledged",
+                "{} in {}: discarding the batch at offset {}, which a crash "
+                        + "interrupted before it was acknowledged",
                 segment.name(),
                 disk,
                 (long) tail.from() * Blocks.BYTES);
@@ -338,9 +326,7 @@ final class Recovery {
         file.write(page.first(page.count()), (long) lastPage * Blocks.BYTES);
     }
 
-    /**
-     * Zeroes a range with writes that end on page boundaries. Its first page was readable.
-     */
+    /** Zeroes a range with writes that end on page boundaries. Its first page was readable. */
     private static void wipe(Disk.File file, int from, int until) throws IOException {
         int most = Math.min(SegmentReader.CHUNK_BLOCKS, until - from + PAGE_BLOCKS);
         Blocks zeros = Blocks.direct(most);

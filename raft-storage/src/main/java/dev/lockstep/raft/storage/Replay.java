@@ -8,9 +8,7 @@ import java.util.NavigableSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decodes the records of intact and salvaged batches and passes them to {@link Rebuilding}.
- */
+/** Decodes the records of intact and salvaged batches and passes them to {@link Rebuilding}. */
 final class Replay {
     private final Rebuilding rebuilder;
     private final CRC32C crc = new CRC32C();
@@ -23,29 +21,24 @@ final class Replay {
         this.rebuilder = new Rebuilding(node, replicas, firstSegment);
     }
 
-    /**
-     * Returns the segments that start with a complete checkpoint.
-     */
+    /** Returns the segments that start with a complete checkpoint. */
     NavigableSet<Long> checkpoints() {
         return rebuilder.checkpoints();
     }
 
-    /**
-     * Returns whether a segment provably existed after {@code last}.
-     */
+    /** Returns whether a segment provably existed after {@code last}. */
     boolean provesOneBehind(Segment last) {
         return reserve.provesOneBehind(last.sequence());
     }
 
-    /**
-     * Returns whether the log ends within a checkpoint.
-     */
+    /** Returns whether the log ends within a checkpoint. */
     boolean endsInCheckpoint() {
         return rebuilder.endsInCheckpoint();
     }
 
     /**
      * Replays an intact batch.
+     *
      * @param data all of the batch's data
      * @param atBlock its first block in the segment
      */
@@ -86,12 +79,15 @@ final class Replay {
         }
         if (at != end || directory.hasNext()) {
             throw new Damage(
-                    "the batch has more than the " + batch.records() + " records that its header counts");
+                    "the batch has more than the "
+                            + batch.records()
+                            + " records that its header counts");
         }
     }
 
     /**
      * Rebuilds the directory of a corrupt batch from its records.
+     *
      * @param number the expected batch number
      * @return null if the range is another batch, holds several, or has a corrupt record
      */
@@ -126,7 +122,9 @@ final class Replay {
     }
 
     /**
-     * Replays a corrupt batch with a known directory. Each record is either applied or reported lost.
+     * Replays a corrupt batch with a known directory. Each record is either applied or reported
+     * lost.
+     *
      * @throws Damage if a record is inconsistent with the log; earlier records remain applied
      */
     void salvaged(SalvagedBatch batch, ByteBuffer directory, Loss why)
@@ -154,9 +152,7 @@ final class Replay {
         }
     }
 
-    /**
-     * Advances the buffer past the record's header.
-     */
+    /** Advances the buffer past the record's header. */
     private boolean isWhole(RecordHead head, ByteBuffer record) throws Damage {
         return head.isSame(RecordHead.read(record)) && head.checksum() == checksum(record);
     }
@@ -169,15 +165,14 @@ final class Replay {
         rebuilder.lostUnknown(why);
     }
 
-    /**
-     * Reports unidentified lost records anywhere before this point.
-     */
+    /** Reports unidentified lost records anywhere before this point. */
     void lostUnknown(Loss why) {
         rebuilder.lostUnknown(why);
     }
 
     /**
      * Finishes the replay. State that is still unknown is lost.
+     *
      * @return whether nothing is lost beyond what was already reported
      */
     boolean end(Loss beforeFirst) {

@@ -1,46 +1,26 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.RecoveredReplica;
-import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.model.WrittenLog;
-import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.ReplicaWrite;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.StoredReplica;
-import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Encodes a {@link ReplicaWrite} as records. Each record updates the replica's in-memory state as soon as it is accepted, so the two agree if a full disk interrupts the write. */
+/**
+ * Encodes a {@link ReplicaWrite} as records. Each record updates the replica's in-memory state as
+ * soon as it is accepted, so the two agree if a full disk interrupts the write.
+ */
 final class ReplicaAppender {
-private final LogWriter writer;
-private final SpaceReclaimer reclaimer;
+    private final LogWriter writer;
+    private final SpaceReclaimer reclaimer;
     private final RecordDraft encoder = new RecordDraft();
 
-ReplicaAppender(LogWriter writer, SpaceReclaimer reclaimer) {
-this.writer = writer;
-this.reclaimer = reclaimer;
-}
+    ReplicaAppender(LogWriter writer, SpaceReclaimer reclaimer) {
+        this.writer = writer;
+        this.reclaimer = reclaimer;
+    }
 
     void append(ReplicaLog replica, ReplicaWrite write) throws IOException {
         Founding founding = write.founding();
@@ -80,5 +60,4 @@ this.reclaimer = reclaimer;
             }
         }
     }
-
 }

@@ -1,63 +1,58 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.DiskFullException;
-import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.ReplicaWrite;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.StoredReplica;
-import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Creates, opens and removes the replicas of a log. Runs on the log writer thread. */
 final class ReplicaLifecycle {
-private final Disk disk;
-private final HostIdentity identity;
-private final RandomGenerator random;
-private final Replicas replicas;
-private final SnapshotFiles snapshots;
-private final LogWriter writer;
-private final ReplicaAppender appender;
-private final SpaceReclaimer reclaimer;
-private final FailStopGuard guard;
+    private final Disk disk;
+    private final HostIdentity identity;
+    private final RandomGenerator random;
+    private final Replicas replicas;
+    private final SnapshotFiles snapshots;
+    private final LogWriter writer;
+    private final ReplicaAppender appender;
+    private final SpaceReclaimer reclaimer;
+    private final FailStopGuard guard;
     private final RecordDraft encoder = new RecordDraft();
 
-ReplicaLifecycle(Disk disk, HostIdentity identity, RandomGenerator random, Replicas replicas, SnapshotFiles snapshots, LogWriter writer, ReplicaAppender appender, SpaceReclaimer reclaimer, FailStopGuard guard) {
-this.disk = disk;
-this.identity = identity;
-this.random = random;
-this.replicas = replicas;
-this.snapshots = snapshots;
-this.writer = writer;
-this.appender = appender;
-this.reclaimer = reclaimer;
-this.guard = guard;
-}
+    ReplicaLifecycle(
+            Disk disk,
+            HostIdentity identity,
+            RandomGenerator random,
+            Replicas replicas,
+            SnapshotFiles snapshots,
+            LogWriter writer,
+            ReplicaAppender appender,
+            SpaceReclaimer reclaimer,
+            FailStopGuard guard) {
+        this.disk = disk;
+        this.identity = identity;
+        this.random = random;
+        this.replicas = replicas;
+        this.snapshots = snapshots;
+        this.writer = writer;
+        this.appender = appender;
+        this.reclaimer = reclaimer;
+        this.guard = guard;
+    }
 
     /** Creates the replica if necessary, and reconciles its log with its newest snapshot. */
-RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
+    RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
         guard.checkUsable();
         guard.change(writer::flush); // a full disk may have delayed this group's records
         ReplicaLog replica = replicas.find(group);
@@ -66,7 +61,8 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
             guard.change(writer::flush);
         }
         if (replica.beganAnew() != null && replica.hardState().term() == 0) {
-            guard.change(() -> snapshots.setAside(group)); // they belong to the previous incarnation
+            guard.change(
+                    () -> snapshots.setAside(group)); // they belong to the previous incarnation
         }
         SnapshotMeta snapshot;
         try {
@@ -137,17 +133,13 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
         return asWitness ? Uuids.drawForWitness(random) : Uuids.draw(random);
     }
 
-    /**
-     * Writes a tombstone, which checkpoints repeat until the group is opened again.
-     */
+    /** Writes a tombstone, which checkpoints repeat until the group is opened again. */
     private void forget(long key) throws IOException {
         writer.write(encoder.removed(key));
         replicas.removed(key);
     }
 
-    /**
-     * Creates a replica, which is durable after the next flush.
-     */
+    /** Creates a replica, which is durable after the next flush. */
     private ReplicaLog make(GroupId group, UUID incarnation) throws IOException {
         ReplicaLog made =
                 new ReplicaLog(
@@ -164,7 +156,9 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
     }
 
     /**
-     * Restarts the log after the snapshot if it lacks the snapshot's position. A snapshot is durable before the log is compacted, and possibly before the entries that it covers. A crash can therefore leave a log that is too short or conflicts with it, and that log is not needed.
+     * Restarts the log after the snapshot if it lacks the snapshot's position. A snapshot is
+     * durable before the log is compacted, and possibly before the entries that it covers. A crash
+     * can therefore leave a log that is too short or conflicts with it, and that log is not needed.
      */
     private void goOnBehind(SnapshotMeta snapshot, ReplicaLog replica) throws IOException {
         LogPosition position = snapshot.position();
@@ -172,7 +166,9 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
             throw Refusal.gap(
                     disk,
                     SnapshotName.published(replica.group(), position),
-                    "it has a later term than the log, whose latest is term " + replica.hardState().term() + ": the log has reverted to an older state");
+                    "it has a later term than the log, whose latest is term "
+                            + replica.hardState().term()
+                            + ": the log has reverted to an older state");
         }
         if (!replica.index().holds(position)) {
             long first = replica.index().base().index() + 1;
@@ -193,9 +189,7 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
         }
     }
 
-    /**
-     * Compacts the log through the last lost entry that the snapshot covers.
-     */
+    /** Compacts the log through the last lost entry that the snapshot covers. */
     private void dropLost(SnapshotMeta snapshot, ReplicaLog replica) throws IOException {
         LogPosition last = null;
         for (LogPosition lost : replica.index().lost()) {
@@ -212,5 +206,4 @@ RecoveredReplica open(GroupId group, boolean asWitness) throws IOException {
                     });
         }
     }
-
 }

@@ -16,7 +16,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one replica that results from its log records. It also defines which record may follow which: an append that breaks a rule is rejected, and a recovered record that breaks one is corrupt.
+ * The state of one replica that results from its log records. It also defines which record may
+ * follow which: an append that breaks a rule is rejected, and a recovered record that breaks one is
+ * corrupt.
  */
 final class ReplicaLog {
     private final GroupId group;
@@ -73,25 +75,19 @@ final class ReplicaLog {
         beganAnew = why;
     }
 
-    /**
-     * Returns whether it has no state and was never reset, so that it is equivalent to none.
-     */
+    /** Returns whether it has no state and was never reset, so that it is equivalent to none. */
     boolean isBlank() {
         return beganAnew == null && hasHeardNothing();
     }
 
-    /**
-     * Returns whether it has no bootstrap record, term, vote or entry.
-     */
+    /** Returns whether it has no bootstrap record, term, vote or entry. */
     boolean hasHeardNothing() {
         return founding == null
                 && hardState.equals(HardState.INITIAL)
                 && index.last().equals(LogPosition.ZERO);
     }
 
-    /**
-     * Returns the empty replica that replaces this one after a reset.
-     */
+    /** Returns the empty replica that replaces this one after a reset. */
     ReplicaLog anew(UUID incarnation, BeganAnew why, LiveBytes live) {
         ReplicaLog next =
                 new ReplicaLog(
@@ -106,9 +102,7 @@ final class ReplicaLog {
         return next;
     }
 
-    /**
-     * Copies the still relevant entry locations and configurations replayed before a loss.
-     */
+    /** Copies the still relevant entry locations and configurations replayed before a loss. */
     void takePlaces(ReplicaLog before) {
         index.takePlaces(before.index);
         for (Entry configuration : before.configurations) {
@@ -119,9 +113,7 @@ final class ReplicaLog {
         }
     }
 
-    /**
-     * Returns an upper bound on the timestamp of every entry that is or was in the log.
-     */
+    /** Returns an upper bound on the timestamp of every entry that is or was in the log. */
     long lastTimestampMillis() {
         return lastTimestampMillis;
     }
@@ -130,9 +122,7 @@ final class ReplicaLog {
         lastTimestampMillis = Math.max(lastTimestampMillis, timestampMillis);
     }
 
-    /**
-     * Records an entry's timestamp, and the entry itself if it is a configuration.
-     */
+    /** Records an entry's timestamp, and the entry itself if it is a configuration. */
     void saw(Entry entry) {
         sawTimestamp(entry.timestampMillis());
         if (entry.kind() == EntryKind.CONFIGURATION) {
@@ -146,9 +136,7 @@ final class ReplicaLog {
         }
     }
 
-    /**
-     * Marks a retained entry as known only by position.
-     */
+    /** Marks a retained entry as known only by position. */
     void lose(long entry, Loss why) {
         index.lose(entry);
         doubt.entries(why);
@@ -161,9 +149,7 @@ final class ReplicaLog {
         configurations.removeIf(configuration -> configuration.index() >= from);
     }
 
-    /**
-     * Drops the entries up to and including the position, which becomes the base.
-     */
+    /** Drops the entries up to and including the position, which becomes the base. */
     void moveBase(LogPosition base) {
         index.moveBase(base);
         configurations.removeIf(configuration -> configuration.index() <= base.index());
@@ -201,9 +187,7 @@ final class ReplicaLog {
                 beganAnew == null ? null : beganAnew.loss().faultOf(group));
     }
 
-    /**
-     * Describes the contents of a REPLICA record, for comparison and for messages.
-     */
+    /** Describes the contents of a REPLICA record, for comparison and for messages. */
     static String summary(
             UUID incarnation,
             LogPosition base,
@@ -227,9 +211,7 @@ final class ReplicaLog {
                 id.incarnation(), index.base(), index.terms(), index.last(), lastTimestampMillis);
     }
 
-    /**
-     * Returns why {@code next} may not follow {@code before}, or null if it may.
-     */
+    /** Returns why {@code next} may not follow {@code before}, or null if it may. */
     static @Nullable String refusal(HardState before, HardState next) {
         if (next.term() < before.term()) {
             return "the hard state's term would go from "
@@ -257,18 +239,22 @@ final class ReplicaLog {
         return null;
     }
 
-    /**
-     * Returns why the log may not be truncated at the index, or null if it may.
-     */
+    /** Returns why the log may not be truncated at the index, or null if it may. */
     @Nullable String refusal(long truncateFrom) {
         long last = index.last().index();
         return truncateFrom > index.base().index() && truncateFrom <= last
                 ? null
-                : "cannot truncate from " + truncateFrom + " in a log that holds " + (index.base().index() + 1) + " to " + last;
+                : "cannot truncate from "
+                        + truncateFrom
+                        + " in a log that holds "
+                        + (index.base().index() + 1)
+                        + " to "
+                        + last;
     }
 
     /**
-     * Returns why the log, which ends at {@code last}, may not take this base, or null if it may. The log must contain the position, or be empty and end before it.
+     * Returns why the log, which ends at {@code last}, may not take this base, or null if it may.
+     * The log must contain the position, or be empty and end before it.
      */
     @Nullable String refusal(LogPosition last, LogPosition base) {
         LogPosition present = index.base();
@@ -276,32 +262,48 @@ final class ReplicaLog {
         boolean isEmpty = last.equals(present) && base.index() > last.index();
         return holds || isEmpty
                 ? null
-                : "cannot move the base to " + base + " in a log that holds the entries after " + present + " up to " + last;
+                : "cannot move the base to "
+                        + base
+                        + " in a log that holds the entries after "
+                        + present
+                        + " up to "
+                        + last;
     }
 
-    /**
-     * Returns why a copy of the entry may not be written, or null if it may.
-     */
+    /** Returns why a copy of the entry may not be written, or null if it may. */
     @Nullable String refusalOfCopy(LogPosition copy) {
         return copy.index() > index.base().index() && index.holds(copy)
                 ? null
-                : "a copy of " + copy + " matches no entry in the log, which holds those after " + index.base() + " up to " + index.last();
+                : "a copy of "
+                        + copy
+                        + " matches no entry in the log, which holds those after "
+                        + index.base()
+                        + " up to "
+                        + index.last();
     }
 
-    /**
-     * Returns why the entry may not follow {@code last}, or null if it may.
-     */
+    /** Returns why the entry may not follow {@code last}, or null if it may. */
     static @Nullable String refusal(LogPosition last, HardState hardState, long term, long index) {
         if (index != last.index() + 1) {
             return "entry " + term + ":" + index + " cannot follow " + last;
         }
         if (term < last.term()) {
-            return "entry " + term + ":" + index + " has an older term than its predecessor " + last;
+            return "entry "
+                    + term
+                    + ":"
+                    + index
+                    + " has an older term than its predecessor "
+                    + last;
         }
         if (term > hardState.term()) {
             // The term must be durable before its entries, or a restarted server could vote again
             // in that term. A log with entries but no hard state is therefore corrupt too.
-            return "entry " + term + ":" + index + " has a later term than the hard state's, " + hardState.term();
+            return "entry "
+                    + term
+                    + ":"
+                    + index
+                    + " has a later term than the hard state's, "
+                    + hardState.term();
         }
         return null;
     }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decoded REPLICA record.
+ *
  * @param group the replica's group
  * @param incarnation the replica's incarnation
  * @param base the position before the first retained entry
@@ -26,9 +27,7 @@ record ReplicaRecord(
         LogPosition last,
         long lastTimestampMillis,
         @Nullable BeganAnew resetReason) {
-    /**
-     * The maximum array length, which no writer's {@link EntryIndex} can have exceeded.
-     */
+    /** The maximum array length, which no writer's {@link EntryIndex} can have exceeded. */
     private static final long MOST_ENTRIES = Integer.MAX_VALUE - 8;
 
     static ReplicaRecord read(RecordHead head, ByteBuffer body) throws Damage {
@@ -50,16 +49,16 @@ record ReplicaRecord(
 
     /**
      * Describes the fields that must match the replayed log.
-     * @param readTimestampMillis the latest replayed timestamp; may exceed the record's if its writer could not read an entry
+     *
+     * @param readTimestampMillis the latest replayed timestamp; may exceed the record's if its
+     *     writer could not read an entry
      */
     String summary(long readTimestampMillis) {
         return ReplicaLog.summary(
                 incarnation, base, terms, last, Math.max(lastTimestampMillis, readTimestampMillis));
     }
 
-    /**
-     * Reads the first position of each term and checks that they lead from base to last.
-     */
+    /** Reads the first position of each term and checks that they lead from base to last. */
     private static List<LogPosition> terms(ByteBuffer body, LogPosition base, LogPosition last)
             throws Damage {
         int count = body.getInt();

@@ -1,7 +1,8 @@
 package dev.lockstep.raft.storage;
 
 /**
- * Detects a missing last segment. Entries use a segment's reserve only once the next segment exists. The exception is a large entry in the segment's first batch with entries.
+ * Detects a missing last segment. Entries use a segment's reserve only once the next segment
+ * exists. The exception is a large entry in the segment's first batch with entries.
  */
 final class ReserveUse {
     private long segment;
@@ -9,6 +10,7 @@ final class ReserveUse {
 
     /**
      * Records a batch that contains entries.
+     *
      * @param until the block after its last entry
      */
     void entries(Segment in, int until) {

@@ -12,25 +12,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Distinguishes a full or read-only disk from a failing one. Java exposes only the operating system's localized message, so this class matches the English texts and the text that Linux gives for a write to {@code /dev/full}. To be safe, an unknown message counts as a failure.
+ * Distinguishes a full or read-only disk from a failing one. Java exposes only the operating
+ * system's localized message, so this class matches the English texts and the text that Linux gives
+ * for a write to {@code /dev/full}. To be safe, an unknown message counts as a failure.
  */
 final class Room {
     private static final List<String> WORDS = words();
 
     private Room() {}
 
-    /**
-     * Converts the error of a create, write, rename or delete if the cause is a full disk.
-     */
+    /** Converts the error of a create, write, rename or delete if the cause is a full disk. */
     static IOException named(Path path, IOException e) {
         return isFull(path, e)
                 ? new DiskFullException(path + ": " + e.getMessage(), e)
                 : withName(path, e);
     }
 
-    /**
-     * Adds the path, which channel errors omit.
-     */
+    /** Adds the path, which channel errors omit. */
     static IOException withName(Path path, IOException e) {
         return e.getClass() == IOException.class
                 ? new IOException(path + ": " + e.getMessage(), e)
@@ -51,9 +49,7 @@ final class Room {
         }
     }
 
-    /**
-     * Returns the free space, or {@link Long#MAX_VALUE} if it is unknown.
-     */
+    /** Returns the free space, or {@link Long#MAX_VALUE} if it is unknown. */
     static long usableBytes(Path directory) throws IOException {
         FileStore store = store(directory);
         return store.getTotalSpace() > 0 ? store.getUsableSpace() : Long.MAX_VALUE;
@@ -83,7 +79,9 @@ final class Room {
             // Only the translated text is missed.
         } catch (IOException | RuntimeException e) {
             String reported = e.getMessage();
-            if (Files.exists(Path.of("/dev/full")) && reported != null && !reported.contains("/dev/full")) {
+            if (Files.exists(Path.of("/dev/full"))
+                    && reported != null
+                    && !reported.contains("/dev/full")) {
                 words.add(reported);
             }
         }

@@ -7,9 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The readable remains of a corrupt range, between two batches or after the last one.
+ *
  * @param segment the containing segment
  * @param from the first block
- * @param intact the intact blocks, relative to {@code from}; empty if the range is too long for one batch
+ * @param intact the intact blocks, relative to {@code from}; empty if the range is too long for one
+ *     batch
  * @param data the data of all blocks, with zeros for corrupt ones; empty if none is intact
  * @param firstBad the number in the file of the first block that is not intact
  * @param unreadable whether any block had a read error
@@ -21,9 +23,7 @@ record SalvagedBatch(
         ByteBuffer data,
         int firstBad,
         boolean unreadable) {
-    /**
-     * A batch is one record or at most about 16 MiB, so a longer range holds several.
-     */
+    /** A batch is one record or at most about 16 MiB, so a longer range holds several. */
     private static final int MOST_BLOCKS = (80 << 20) / Blocks.BYTES;
 
     /**
@@ -52,16 +52,12 @@ record SalvagedBatch(
                 reader.segment(), from, intact, data.clear(), firstBad, unreadable);
     }
 
-    /**
-     * Returns the trailer, or null if it is corrupt.
-     */
+    /** Returns the trailer, or null if it is corrupt. */
     @Nullable BatchFoot foot() {
         return data.limit() == 0 ? null : BatchFoot.read(data, segment.sequence());
     }
 
-    /**
-     * Returns a slice of the data, or null if any of it is corrupt.
-     */
+    /** Returns a slice of the data, or null if any of it is corrupt. */
     @Nullable ByteBuffer bytes(int at, int length) {
         int firstBlock = at / Blocks.DATA_BYTES;
         int end = Blocks.needed(at + length);

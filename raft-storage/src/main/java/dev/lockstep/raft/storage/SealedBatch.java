@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 
 /**
  * An encoded batch and its destination.
+ *
  * @param blocks the result of {@link BatchBuffer#seal}, unchanged until the batch is durable
  */
 record SealedBatch(ByteBuffer blocks, Segment segment, int firstBlock) {
@@ -12,9 +13,7 @@ record SealedBatch(ByteBuffer blocks, Segment segment, int firstBlock) {
         return blocks.remaining();
     }
 
-    /**
-     * Returns a {@link Place} after this batch's records and before the next batch's.
-     */
+    /** Returns a {@link Place} after this batch's records and before the next batch's. */
     long end() {
         int next = firstBlock + bytes() / Blocks.BYTES;
         return Place.of(segment.sequence(), next * Blocks.DATA_BYTES);
@@ -22,7 +21,10 @@ record SealedBatch(ByteBuffer blocks, Segment segment, int firstBlock) {
 
     /**
      * Writes and syncs the batch.
-     * @throws dev.lockstep.raft.model.DiskFullException if the disk is full. Some blocks may be written, so a retry must write the same bytes to the same location. A crash then leaves either this batch or a torn one
+     *
+     * @throws dev.lockstep.raft.model.DiskFullException if the disk is full. Some blocks may be
+     *     written, so a retry must write the same bytes to the same location. A crash then leaves
+     *     either this batch or a torn one
      */
     void write() throws IOException {
         int count = bytes() / Blocks.BYTES;

@@ -3,37 +3,26 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.StorageException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.Locale;
 import java.util.UUID;
-import java.util.regex.Pattern;
 
 /**
  * One fixed-size file of the log, open for reading and writing.
+ *
  * @param header the contents of block 0
  * @param file the open file
  * @param state whether and how the file can be used
  */
 record Segment(SegmentHeader header, Disk.File file, State state) {
     enum State {
-        /**
-         * The header is valid.
-         */
+        /** The header is valid. */
         USABLE,
-        /**
-         * The header is corrupt or unreadable, but was reconstructed from a batch.
-         */
+        /** The header is corrupt or unreadable, but was reconstructed from a batch. */
         HEADLESS,
-        /**
-         * A placeholder: the file is missing, or its corrupt header cannot be reconstructed.
-         */
+        /** A placeholder: the file is missing, or its corrupt header cannot be reconstructed. */
         LOST,
-        /**
-         * A placeholder: the header has a read error and cannot be reconstructed.
-         */
+        /** A placeholder: the header has a read error and cannot be reconstructed. */
         UNREADABLE,
-        /**
-         * The header or other blocks are unusable, but this generation never held a batch.
-         */
+        /** The header or other blocks are unusable, but this generation never held a batch. */
         UNUSED
     }
 
@@ -41,28 +30,17 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         this(header, file, State.USABLE);
     }
 
-
     private static final int RESERVED_PART = 4;
 
-    /**
-     * The largest plausible run of missing segments.
-     */
+    /** The largest plausible run of missing segments. */
     private static final long MOST_MISSING = 1 << 16;
 
-
-
-
-
-    /**
-     * Returns whether {@code sequence} is plausible where segment {@code next} is expected.
-     */
+    /** Returns whether {@code sequence} is plausible where segment {@code next} is expected. */
     static boolean mayFollow(long next, long sequence) {
         return next > 0 && sequence >= next && sequence - next <= MOST_MISSING;
     }
 
-    /**
-     * Opens a segment. An unusable header is reconstructed from the batches if possible.
-     */
+    /** Opens a segment. An unusable header is reconstructed from the batches if possible. */
     static Segment open(Disk disk, long sequence, UUID host) throws IOException {
         String name = FileNames.segment(sequence);
         Disk.File file = disk.open(name);
@@ -78,15 +56,18 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         }
     }
 
-    /**
-     * Returns a placeholder for a missing file.
-     */
+    /** Returns a placeholder for a missing file. */
     static Segment missing(long sequence, UUID host) {
-        return new Segment(unknown(sequence, 2, host), new MissingFile(FileNames.segment(sequence)), State.LOST);
+        return new Segment(
+                unknown(sequence, 2, host),
+                new MissingFile(FileNames.segment(sequence)),
+                State.LOST);
     }
 
     /**
-     * Reconstructs a header. A file has a given sequence number in only one generation, so any batch with that number reveals the generation. If there is none, and block 1 still starts a batch of an earlier segment, the file was recycled and not yet written.
+     * Reconstructs a header. A file has a given sequence number in only one generation, so any
+     * batch with that number reveals the generation. If there is none, and block 1 still starts a
+     * batch of an earlier segment, the file was recycled and not yet written.
      */
     private static Segment withoutHeader(
             long sequence, UUID host, Disk.File file, State otherwise) {
@@ -119,9 +100,7 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         }
     }
 
-    /**
-     * Returns the segment number of the batch that starts at the block, or 0 if none does.
-     */
+    /** Returns the segment number of the batch that starts at the block, or 0 if none does. */
     private static long segmentWritten(Disk.File file, int block, Blocks into) {
         try {
             if (file.read(into.first(1), (long) block * Blocks.BYTES) < Blocks.BYTES) {
@@ -139,16 +118,12 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         return BatchHead.segmentIn(data.flip());
     }
 
-    /**
-     * Returns this segment marked as never written and unfit for use.
-     */
+    /** Returns this segment marked as never written and unfit for use. */
     Segment unused() {
         return new Segment(header, file, State.UNUSED);
     }
 
-    /**
-     * Returns whether the generation is known, so that blocks can be validated.
-     */
+    /** Returns whether the generation is known, so that blocks can be validated. */
     boolean isUsable() {
         return state == State.USABLE || state == State.HEADLESS;
     }
@@ -173,9 +148,7 @@ record Segment(SegmentHeader header, Disk.File file, State state) {
         return header.blocks();
     }
 
-    /**
-     * Returns the first block of the reserve, closed to entries until the next segment exists.
-     */
+    /** Returns the first block of the reserve, closed to entries until the next segment exists. */
     int reserveFrom() {
         return blocks() - blocks() / RESERVED_PART;
     }

@@ -19,7 +19,6 @@ import java.util.UUID;
  *  48           zeros
  * </pre>
  *
- *
  * @param sequence the segment's sequence number, from 1
  * @param generation random for each use of the file; never 0
  * @param blocks the file size in blocks, including this one
@@ -41,7 +40,8 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
 
     /**
      * @throws Damage if the header is incomplete or corrupt
-     * @throws StorageException if the file has another format version or does not match its name and directory
+     * @throws StorageException if the file has another format version or does not match its name
+     *     and directory
      */
     static SegmentHeader read(Disk disk, Disk.File file, String name, long sequence, UUID host)
             throws Damage, IOException {
@@ -65,7 +65,18 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
             throw new StorageException(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            name + " in " + disk + " has format version " + version + " with blocks of " + blockBytes + " bytes; this version of Lockstep reads version " + FORMAT_VERSION + " with blocks of " + Blocks.BYTES + ". Nothing was changed. Open it with the version that wrote it."));
+                            name
+                                    + " in "
+                                    + disk
+                                    + " has format version "
+                                    + version
+                                    + " with blocks of "
+                                    + blockBytes
+                                    + " bytes; this version of Lockstep reads version "
+                                    + FORMAT_VERSION
+                                    + " with blocks of "
+                                    + Blocks.BYTES
+                                    + ". Nothing was changed. Open it with the version that wrote it."));
         }
         long claimedSequence = data.getLong();
         long bytes = data.getLong();
@@ -75,7 +86,15 @@ record SegmentHeader(long sequence, long generation, int blocks, UUID host) {
                     disk,
                     name,
                     Blocks.HEAD_BYTES,
-                    "this is segment " + claimedSequence + " of host incarnation " + claimedHost + ", but segment " + sequence + " of " + host + " is expected");
+                    "this is segment "
+                            + claimedSequence
+                            + " of host incarnation "
+                            + claimedHost
+                            + ", but segment "
+                            + sequence
+                            + " of "
+                            + host
+                            + " is expected");
         }
         if (file.size() > bytes
                 || bytes < 2 * Blocks.BYTES

@@ -7,25 +7,24 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates segment files. A file is written under a temporary name, synced and renamed, so a segment has its full size and header after any crash.
+ * Creates segment files. A file is written under a temporary name, synced and renamed, so a segment
+ * has its full size and header after any crash.
  *
- * <p>New files are filled with zeros. Later syncs then have no size or block map to persist, which halves their cost. A recycled file needs only a new header, whose generation makes its old blocks blank.
+ * <p>New files are filled with zeros. Later syncs then have no size or block map to persist, which
+ * halves their cost. A recycled file needs only a new header, whose generation makes its old blocks
+ * blank.
  */
 final class SegmentMaker {
     static final String ASIDE = "wal-next.tmp";
     private static final int PAGE_BLOCKS = 4096 / Blocks.BYTES;
     private static final int CHUNK_BLOCKS = (256 << 10) / Blocks.BYTES;
 
-    /**
-     * Zeros are synced at this interval, so that the log's syncs never wait for a whole file.
-     */
+    /** Zeros are synced at this interval, so that the log's syncs never wait for a whole file. */
     private static final int SYNC_BLOCKS = (4 << 20) / Blocks.BYTES;
 
     private final Disk disk;
 
-    /**
-     * Whether an unfinished temporary file may exist. Only one segment is created at a time.
-     */
+    /** Whether an unfinished temporary file may exist. Only one segment is created at a time. */
     private volatile boolean isLeft;
 
     private final UUID host;
@@ -37,10 +36,12 @@ final class SegmentMaker {
 
     /**
      * Creates a segment durably, replacing a preallocated one with the same number.
+     *
      * @param generation a value that the file has never had
      * @param spare a file of the right size to recycle, or null to create one
      * @throws DiskFullException if the disk is full; the spare file is kept
-     * @throws IOException on any other failure. The unfinished file is deleted, since a second sync of it would prove nothing; the caller may retry with another
+     * @throws IOException on any other failure. The unfinished file is deleted, since a second sync
+     *     of it would prove nothing; the caller may retry with another
      */
     Segment make(long sequence, long generation, int blocks, @Nullable String spare)
             throws IOException {
@@ -71,9 +72,7 @@ final class SegmentMaker {
         return new Segment(header, openMade(FileNames.segment(sequence)));
     }
 
-    /**
-     * The creation cannot be repeated, so a disk that is now read-only counts as failed.
-     */
+    /** The creation cannot be repeated, so a disk that is now read-only counts as failed. */
     private Disk.File openMade(String name) throws IOException {
         try {
             return disk.open(name);
@@ -83,7 +82,8 @@ final class SegmentMaker {
     }
 
     /**
-     * Returns whether a segment of this size seems to fit; false if the check itself fails, for example for lack of file descriptors.
+     * Returns whether a segment of this size seems to fit; false if the check itself fails, for
+     * example for lack of file descriptors.
      */
     boolean hasRoomFor(int blocks) {
         try {
@@ -93,14 +93,18 @@ final class SegmentMaker {
         }
     }
 
-    /**
-     * Checks the free space first, to avoid filling the disk with a segment that does not fit.
-     */
+    /** Checks the free space first, to avoid filling the disk with a segment that does not fit. */
     private void begin(long bytes) throws IOException {
         long usable = disk.usableBytes();
         if (usable < bytes) {
             throw new DiskFullException(
-                    "the next segment of the log in " + disk + " needs " + bytes + " bytes, but the disk has " + usable + " free");
+                    "the next segment of the log in "
+                            + disk
+                            + " needs "
+                            + bytes
+                            + " bytes, but the disk has "
+                            + usable
+                            + " free");
         }
         removeLeft();
     }
@@ -112,9 +116,7 @@ final class SegmentMaker {
         isLeft = false;
     }
 
-    /**
-     * Deletes the unfinished file to release its space.
-     */
+    /** Deletes the unfinished file to release its space. */
     private void giveUp(Throwable why) {
         isLeft = true;
         try {
@@ -133,7 +135,9 @@ final class SegmentMaker {
     }
 
     /**
-     * Rewrites the whole first page, because a partial write to an unreadable page fails. Valid old blocks are preserved: if the header is corrupted later, they show that the segment was never used.
+     * Rewrites the whole first page, because a partial write to an unreadable page fails. Valid old
+     * blocks are preserved: if the header is corrupted later, they show that the segment was never
+     * used.
      */
     private static void writeOver(SegmentHeader header, Disk.File file) throws IOException {
         Blocks page = Blocks.direct(Math.min(PAGE_BLOCKS, header.blocks()));
@@ -153,7 +157,8 @@ final class SegmentMaker {
     }
 
     /**
-     * Fills the file from a heap buffer, which forces buffered I/O. On a virtual disk, files first filled with direct I/O took 50% longer for all later writes.
+     * Fills the file from a heap buffer, which forces buffered I/O. On a virtual disk, files first
+     * filled with direct I/O took 50% longer for all later writes.
      */
     private static void write(SegmentHeader header, Disk.File file) throws IOException {
         int blocks = Math.min(CHUNK_BLOCKS, header.blocks());

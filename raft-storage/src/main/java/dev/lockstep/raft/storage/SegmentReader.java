@@ -6,7 +6,8 @@ import java.util.BitSet;
 import java.util.concurrent.Executor;
 
 /**
- * Reads a segment's blocks sequentially in chunks. Missing and unreadable blocks count as corrupt, since they may have held data.
+ * Reads a segment's blocks sequentially in chunks. Missing and unreadable blocks count as corrupt,
+ * since they may have held data.
  */
 final class SegmentReader {
     static final int CHUNK_BLOCKS = (4 << 20) / Blocks.BYTES;
@@ -17,16 +18,12 @@ final class SegmentReader {
     private int chunkFrom;
     private int chunkUntil;
 
-    /**
-     * The blocks of the chunk that are missing or unreadable, by index in the chunk.
-     */
+    /** The blocks of the chunk that are missing or unreadable, by index in the chunk. */
     private final BitSet missing = new BitSet();
 
     private boolean anyMissing;
 
-    /**
-     * The subset of {@link #missing} that had read errors.
-     */
+    /** The subset of {@link #missing} that had read errors. */
     private final BitSet unreadable = new BitSet();
 
     /**
@@ -40,9 +37,7 @@ final class SegmentReader {
         this.segment = segment;
     }
 
-    /**
-     * Switches to another segment.
-     */
+    /** Switches to another segment. */
     SegmentReader on(Segment other) {
         segment = other;
         ahead.on(other.file(), other.generation());
@@ -72,9 +67,7 @@ final class SegmentReader {
         return isZero ? Blocks.State.BLANK : Blocks.State.ROTTEN;
     }
 
-    /**
-     * Returns whether only the header was written in this generation.
-     */
+    /** Returns whether only the header was written in this generation. */
     boolean isBlank() throws IOException {
         for (int block = 1; block < segment.blocks(); block++) {
             if (state(block) != Blocks.State.BLANK) {
@@ -85,7 +78,10 @@ final class SegmentReader {
     }
 
     /**
-     * Returns whether no batch was ever durable at or after {@code from}, where the next batch would start. A batch, including its first block, is durable before anything after it is written. So if that block is blank and no later one is intact, any corruption is in unused space.
+     * Returns whether no batch was ever durable at or after {@code from}, where the next batch
+     * would start. A batch, including its first block, is durable before anything after it is
+     * written. So if that block is blank and no later one is intact, any corruption is in unused
+     * space.
      */
     boolean isUnwritten(int from) throws IOException {
         for (int block = from; block < segment.blocks(); block++) {
@@ -98,9 +94,7 @@ final class SegmentReader {
         return true;
     }
 
-    /**
-     * Returns whether the block had a read error, so that it may still be intact.
-     */
+    /** Returns whether the block had a read error, so that it may still be intact. */
     boolean isUnreadable(int block) throws IOException {
         return unreadable.get(load(block));
     }
@@ -113,9 +107,7 @@ final class SegmentReader {
         return chunk.following(load(block));
     }
 
-    /**
-     * Appends a block's data to the target.
-     */
+    /** Appends a block's data to the target. */
     void dataTo(int block, ByteBuffer target) throws IOException {
         chunk.dataTo(load(block), target);
     }
@@ -139,9 +131,7 @@ final class SegmentReader {
         return block - chunkFrom;
     }
 
-    /**
-     * Reads block by block, so that one bad sector does not lose its neighbours.
-     */
+    /** Reads block by block, so that one bad sector does not lose its neighbours. */
     private void readSingly(int from, int count) throws IOException {
         for (int i = 0; i < count; i++) {
             ByteBuffer one = chunk.first(i + 1).position(i * Blocks.BYTES);

@@ -11,7 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Preallocates the next segment on an executor. Called by the log writer thread. A failure other than a full disk is retried once when the segment is needed, since the process may have been briefly out of file descriptors or threads hours earlier.
+ * Preallocates the next segment on an executor. Called by the log writer thread. A failure other
+ * than a full disk is retried once when the segment is needed, since the process may have been
+ * briefly out of file descriptors or threads hours earlier.
  */
 final class SegmentSupply implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentSupply.class);
@@ -23,26 +25,18 @@ final class SegmentSupply implements Closeable {
     private final Executor executor;
     private @Nullable CompletableFuture<Segment> next;
 
-    /**
-     * The sequence number of {@link #next}.
-     */
+    /** The sequence number of {@link #next}. */
     private long nextSequence;
 
     private @Nullable String nextSpare;
 
-    /**
-     * The last disk-full error, until {@link #look} finds space.
-     */
+    /** The last disk-full error, until {@link #look} finds space. */
     private @Nullable DiskFullException full;
 
-    /**
-     * The size of the oversized segment that did not fit, or 0.
-     */
+    /** The size of the oversized segment that did not fit, or 0. */
     private int largerBlocks;
 
-    /**
-     * The sequence number of the last segment handed out.
-     */
+    /** The sequence number of the last segment handed out. */
     private long lastTaken;
 
     /**
@@ -67,33 +61,26 @@ final class SegmentSupply implements Closeable {
         return blocks;
     }
 
-    /**
-     * Returns the number of spare files.
-     */
+    /** Returns the number of spare files. */
     int spares() {
         return spares.size();
     }
 
-    /**
-     * Removes the segment's name durably. Its file may be recycled.
-     */
+    /** Removes the segment's name durably. Its file may be recycled. */
     void free(Segment segment, boolean mayReuse) throws IOException {
         spares.free(segment, mayReuse);
     }
 
-    /**
-     * Adopts an unused segment that an earlier process preallocated.
-     */
+    /** Adopts an unused segment that an earlier process preallocated. */
     void offer(Segment prepared) {
         next = CompletableFuture.completedFuture(prepared);
     }
 
-    /**
-     * Starts preallocating the segment, unless one was already requested.
-     */
+    /** Starts preallocating the segment, unless one was already requested. */
     void prepare(long sequence) {
         if (next == null) {
-            assert sequence > lastTaken : "segment " + sequence + " must be after segment " + lastTaken;
+            assert sequence > lastTaken
+                    : "segment " + sequence + " must be after segment " + lastTaken;
             // Chosen on the calling thread to keep the order deterministic.
             long generation = generation();
             String spare = spares.take();
@@ -120,15 +107,14 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /**
-     * Returns whether the next segment was requested, whatever the outcome.
-     */
+    /** Returns whether the next segment was requested, whatever the outcome. */
     boolean hasNext() {
         return next != null;
     }
 
     /**
      * Waits for the next segment, if it was requested.
+     *
      * @throws DiskFullException if there is no space for it
      */
     void awaitNext() throws IOException {
@@ -137,6 +123,7 @@ final class SegmentSupply implements Closeable {
 
     /**
      * Takes the next segment, waiting if necessary and replacing one that is too small.
+     *
      * @throws DiskFullException if there is no space; a preallocated segment is kept
      */
     Segment take(long sequence, int atLeastBlocks) throws IOException {
@@ -173,17 +160,13 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /**
-     * Returns the disk-full error that prevents the next segment, or null if none is known.
-     */
+    /** Returns the disk-full error that prevents the next segment, or null if none is known. */
     @Nullable DiskFullException full() {
         noteFailure();
         return full;
     }
 
-    /**
-     * Retries after a disk-full error, and clears the error once there is space.
-     */
+    /** Retries after a disk-full error, and clears the error once there is space. */
     void look() throws IOException {
         noteFailure();
         if (full == null) {
@@ -211,16 +194,12 @@ final class SegmentSupply implements Closeable {
         }
     }
 
-    /**
-     * Waits for the preallocation and returns its failure, or null.
-     */
+    /** Waits for the preallocation and returns its failure, or null. */
     private static @Nullable Throwable failureOf(CompletableFuture<Segment> making) {
         return making.handle((made, failure) -> failure).join();
     }
 
-    /**
-     * Waits for a running preallocation, so that the directory can be unlocked.
-     */
+    /** Waits for a running preallocation, so that the directory can be unlocked. */
     @Override
     public void close() throws IOException {
         CompletableFuture<Segment> last = next;
@@ -246,9 +225,7 @@ final class SegmentSupply implements Closeable {
         return makeAgain(failure);
     }
 
-    /**
-     * Retries with another file, because a failed sync must not be repeated.
-     */
+    /** Retries with another file, because a failed sync must not be repeated. */
     private Segment makeAgain(Throwable why) throws IOException {
         LOG.warn("Preallocation of {} failed; retrying now", FileNames.segment(nextSequence), why);
         nextSpare = null;

@@ -12,24 +12,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The open segments of the log. The log writer thread adds and frees them, and any thread may read them. A file is neither closed nor recycled during a read.
+ * The open segments of the log. The log writer thread adds and frees them, and any thread may read
+ * them. A file is neither closed nor recycled during a read.
  */
 final class Segments implements Closeable {
     private final TreeMap<Long, Segment> bySequence = new TreeMap<>();
 
-    /**
-     * The segments that start with a complete checkpoint, and so need no earlier segment.
-     */
+    /** The segments that start with a complete checkpoint, and so need no earlier segment. */
     private final TreeSet<Long> checkpoints = new TreeSet<>();
 
-    /**
-     * The segments in which corruption or a read error was found.
-     */
+    /** The segments in which corruption or a read error was found. */
     private final Set<Long> damaged = new HashSet<>();
 
-    /**
-     * The number of active reads per segment, including freed segments.
-     */
+    /** The number of active reads per segment, including freed segments. */
     private final Map<Segment, Integer> lent = new HashMap<>();
 
     private long bytes;
@@ -47,24 +42,18 @@ final class Segments implements Closeable {
         checkpoints.add(sequence);
     }
 
-    /**
-     * Excludes the file from recycling, where its corruption could look like a lost batch.
-     */
+    /** Excludes the file from recycling, where its corruption could look like a lost batch. */
     synchronized void foundDamage(long sequence) {
         damaged.add(sequence);
     }
 
-    /**
-     * Returns the first segment that must be retained to recover the given one.
-     */
+    /** Returns the first segment that must be retained to recover the given one. */
     synchronized long firstNeededBy(long sequence) {
         Long checkpoint = checkpoints.floor(sequence);
         return checkpoint == null ? bySequence.firstKey() : checkpoint;
     }
 
-    /**
-     * Pins a segment until {@link #giveBack}. Returns null if it was freed.
-     */
+    /** Pins a segment until {@link #giveBack}. Returns null if it was freed. */
     synchronized @Nullable Segment lend(long sequence) {
         Segment segment = bySequence.get(sequence);
         if (segment != null) {
@@ -83,7 +72,9 @@ final class Segments implements Closeable {
 
     /**
      * Removes the first segment. Its file is closed now or after the last active read.
-     * @return whether the file may be recycled: it has no readers, its original size and no known corruption
+     *
+     * @return whether the file may be recycled: it has no readers, its original size and no known
+     *     corruption
      */
     synchronized boolean removeFirst() throws IOException {
         Segment first = bySequence.pollFirstEntry().getValue();
@@ -102,16 +93,12 @@ final class Segments implements Closeable {
         return bySequence.lastKey();
     }
 
-    /**
-     * Returns the segments before the given one, in order.
-     */
+    /** Returns the segments before the given one, in order. */
     synchronized List<Segment> before(long sequence) {
         return List.copyOf(bySequence.headMap(sequence).values());
     }
 
-    /**
-     * Returns the total file size.
-     */
+    /** Returns the total file size. */
     synchronized long bytes() {
         return bytes;
     }

@@ -3,9 +3,7 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.Entry;
 import java.util.List;
 
-/**
- * The entries of one read: those on disk, followed by those still in memory.
- */
+/** The entries of one read: those on disk, followed by those still in memory. */
 final class Selection {
     private final long from;
     private final long[] places;
@@ -19,9 +17,7 @@ final class Selection {
         this.tail = tail;
     }
 
-    /**
-     * Returns the number of entries to read from disk.
-     */
+    /** Returns the number of entries to read from disk. */
     int stored() {
         return places.length;
     }
@@ -30,9 +26,7 @@ final class Selection {
         return from + i;
     }
 
-    /**
-     * Returns whether the entry is known only by position.
-     */
+    /** Returns whether the entry is known only by position. */
     boolean isLost(int i) {
         return places[i] == Place.LOST;
     }
@@ -41,9 +35,7 @@ final class Selection {
         return Place.segment(places[i]);
     }
 
-    /**
-     * Returns the record's offset in its segment's data bytes.
-     */
+    /** Returns the record's offset in its segment's data bytes. */
     int dataAt(int i) {
         return Place.dataAt(places[i]);
     }

@@ -2,15 +2,8 @@ package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
-import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
@@ -24,23 +17,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The open write-ahead log of all groups of a host. After the first failed write or sync, every later read and write fails with that cause.
+ * The open write-ahead log of all groups of a host. After the first failed write or sync, every
+ * later read and write fails with that cause.
  */
 final class SharedLog implements LogStore {
 
-    /**
-     * Above this size, a second batch costs less than leaving the CPU idle during the first.
-     */
+    /** Above this size, a second batch costs less than leaving the CPU idle during the first. */
     private static final long BYTES_PER_SYNC = 1 << 20;
-
 
     private final Closeable lock;
     private final HostIdentity identity;
@@ -52,14 +40,9 @@ final class SharedLog implements LogStore {
     private final EntryReader reader;
     private final SnapshotFiles snapshots;
     private final FailStopGuard guard;
-private final SpaceReclaimer reclaimer;
-private final ReplicaAppender appender;
-private final ReplicaLifecycle lifecycle;
-
-
-
-
-
+    private final SpaceReclaimer reclaimer;
+    private final ReplicaAppender appender;
+    private final ReplicaLifecycle lifecycle;
 
     SharedLog(
             Disk disk,
@@ -89,38 +72,35 @@ private final ReplicaLifecycle lifecycle;
         DamagedSegments damaged = recovery.damaged();
         damaged.found().forEach(segments::foundDamage);
         Cleaner cleaner = new Cleaner(replicas, segments, writer, reader, bound, damaged);
-this.reclaimer = new SpaceReclaimer(disk, replicas, segments, preallocator, writer, cleaner, bound, damaged);
-this.appender = new ReplicaAppender(writer, reclaimer);
-this.lifecycle = new ReplicaLifecycle(disk, identity, random, replicas, snapshots, writer, appender, reclaimer, guard);
+        this.reclaimer =
+                new SpaceReclaimer(
+                        disk, replicas, segments, preallocator, writer, cleaner, bound, damaged);
+        this.appender = new ReplicaAppender(writer, reclaimer);
+        this.lifecycle =
+                new ReplicaLifecycle(
+                        disk, identity, random, replicas, snapshots, writer, appender, reclaimer,
+                        guard);
     }
 
-    /**
-     * Makes the recovered state and replica resets durable in a new segment, after corruption.
-     */
+    /** Makes the recovered state and replica resets durable in a new segment, after corruption. */
     void beginSegment() throws IOException {
         guard.change(writer::beginSegment);
         replicas.setAfterDamage(false);
     }
 
-    /**
-     * Returns whether bootstrapping is blocked because unknown groups may have been lost.
-     */
+    /** Returns whether bootstrapping is blocked because unknown groups may have been lost. */
     boolean mayLackGroups() {
         return replicas.mayHaveGivenUpOthers();
     }
 
-    /**
-     * Records durably that no groups were lost other than the known ones.
-     */
+    /** Records durably that no groups were lost other than the known ones. */
     void allowFounding() throws IOException {
         guard.checkUsable();
         replicas.hasNoOthers();
         guard.change(writer::beginSegment);
     }
 
-    /**
-     * See {@link LogWriter#limitBatches}.
-     */
+    /** See {@link LogWriter#limitBatches}. */
     void limitBatches(int blocks, int checkpointBlocks) {
         writer.limitBatches(blocks, checkpointBlocks);
     }
@@ -140,16 +120,15 @@ this.lifecycle = new ReplicaLifecycle(disk, identity, random, replicas, snapshot
         lifecycle.createAll(asWitness);
     }
 
-
-    /**
-     * See {@link Replicas#former}.
-     */
+    /** See {@link Replicas#former}. */
     SortedSet<Long> formerGroups() {
         return replicas.former();
     }
 
     /**
-     * Creates replicas with their incarnations from another directory, which must never be opened again.
+     * Creates replicas with their incarnations from another directory, which must never be opened
+     * again.
+     *
      * @param former the other directory's {@link #formerGroups}
      * @throws IllegalArgumentException if this directory was used before
      */
@@ -157,13 +136,11 @@ this.lifecycle = new ReplicaLifecycle(disk, identity, random, replicas, snapshot
         lifecycle.adopt(incarnations, former);
     }
 
-
-
-
-
     /**
      * {@inheritDoc}
-     * @throws IllegalArgumentException if the write would make the log invalid: a gap, a lower term, a second vote or a truncation outside the log. None of the write is applied
+     *
+     * @throws IllegalArgumentException if the write would make the log invalid: a gap, a lower
+     *     term, a second vote or a truncation outside the log. None of the write is applied
      */
     @Override
     public void append(ReplicaWrite write) throws IOException {
@@ -228,8 +205,6 @@ this.lifecycle = new ReplicaLifecycle(disk, identity, random, replicas, snapshot
         return BYTES_PER_SYNC;
     }
 
-
-
     @Override
     public WrittenLog written(GroupId group) {
         ReplicaLog replica = replicas.get(group);
@@ -246,10 +221,8 @@ this.lifecycle = new ReplicaLifecycle(disk, identity, random, replicas, snapshot
     @Override
     public void lookForRoom() throws IOException {
         guard.checkUsable();
-reclaimer.checkFreeSpace();
+        reclaimer.checkFreeSpace();
     }
-
-
 
     @Override
     public List<GroupId> crowding() {
@@ -305,9 +278,4 @@ reclaimer.checkFreeSpace();
             peers.close();
         }
     }
-
-
-
-
-
 }

@@ -1,69 +1,55 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
-import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.Closeable;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Tracks the snapshot files of an open directory, and creates, publishes, quarantines and deletes them. Several threads may use it at once. */
+/**
+ * Tracks the snapshot files of an open directory, and creates, publishes, quarantines and deletes
+ * them. Several threads may use it at once.
+ */
 final class SnapshotCatalog {
-    /**
-     * The size of the trailer, which holds the file's length and checksum.
-     */
+    /** The size of the trailer, which holds the file's length and checksum. */
     private static final int END_BYTES = 13;
+
     static final int BUFFER_BYTES = 256 << 10;
 
-private final Disk disk;
+    private final Disk disk;
+
     /**
-     * All snapshot files, including temporary ones, sorted so that a group's are adjacent. Cached because listing the directory for each group is slow and nothing else creates them.
+     * All snapshot files, including temporary ones, sorted so that a group's are adjacent. Cached
+     * because listing the directory for each group is slow and nothing else creates them.
      */
     private final ConcurrentSkipListSet<String> names = new ConcurrentSkipListSet<>();
-    /**
-     * Snapshot IDs by file name. Published files never change.
-     */
+
+    /** Snapshot IDs by file name. Published files never change. */
     private final ConcurrentHashMap<String, SnapshotId> known = new ConcurrentHashMap<>();
-    /**
-     * The corrupt or unreadable files, which stay on disk but are not listed.
-     */
+
+    /** The corrupt or unreadable files, which stay on disk but are not listed. */
     private final Set<String> damaged = ConcurrentHashMap.newKeySet();
-    /**
-     * Once set, another host may own the directory.
-     */
+
+    /** Once set, another host may own the directory. */
     private volatile boolean closed;
 
-SnapshotCatalog(Disk disk) throws IOException {
-this.disk = disk;
+    SnapshotCatalog(Disk disk) throws IOException {
+        this.disk = disk;
         for (String name : disk.list()) {
             if (SnapshotName.isPublished(name) || SnapshotName.isAside(name)) {
                 names.add(name);
             }
         }
-}
+    }
 
     List<SnapshotId> list(GroupId group) throws IOException {
         List<SnapshotId> all = new ArrayList<>();
@@ -83,9 +69,7 @@ this.disk = disk;
         return all;
     }
 
-    /**
-     * Returns the positions of a group's published files, usable or not, by ascending index.
-     */
+    /** Returns the positions of a group's published files, usable or not, by ascending index. */
     List<LogPosition> positions(GroupId group) {
         List<LogPosition> all = new ArrayList<>();
         String prefix = SnapshotName.prefix(group);
@@ -116,10 +100,14 @@ this.disk = disk;
         }
     }
 
-/** Hides a corrupt or unreadable file from {@link #list}. */
-void markUnusable(String name) { damaged.add(name); }
+    /** Hides a corrupt or unreadable file from {@link #list}. */
+    void markUnusable(String name) {
+        damaged.add(name);
+    }
 
-void markUsable(String name) { damaged.remove(name); }
+    void markUsable(String name) {
+        damaged.remove(name);
+    }
 
     Disk.File create(String tempName) throws IOException {
         checkOpen();
@@ -127,9 +115,7 @@ void markUsable(String name) { damaged.remove(name); }
         return disk.create(tempName);
     }
 
-    /**
-     * Gives a temporary file its final name, durably. The caller has verified every byte.
-     */
+    /** Gives a temporary file its final name, durably. The caller has verified every byte. */
     void publish(String tempName, GroupId group, SnapshotId id) throws IOException {
         String name = SnapshotName.published(group, id.position());
         checkOpen();
@@ -145,13 +131,14 @@ void markUsable(String name) { damaged.remove(name); }
         return buffered(disk.openToRead(name));
     }
 
-InputStream openToVerify(String name) throws IOException { return buffered(disk.openToProve(name)); }
+    InputStream openToVerify(String name) throws IOException {
+        return buffered(disk.openToProve(name));
+    }
 
     private static InputStream buffered(Disk.File file) {
         return new BufferedInputStream(DiskStreams.reading(file), BUFFER_BYTES);
     }
 
-    
     void setAside(GroupId group) throws IOException {
         for (LogPosition position : positions(group)) {
             rename(SnapshotName.published(group, position));
@@ -205,12 +192,13 @@ InputStream openToVerify(String name) throws IOException { return buffered(disk.
         return name + " in " + disk;
     }
 
-void close() { closed = true; }
+    void close() {
+        closed = true;
+    }
 
     private void checkOpen() throws IOException {
         if (closed) {
             throw new IOException("the snapshot store in " + disk + " is closed");
         }
     }
-
 }

@@ -1,59 +1,39 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.SnapshotWriter;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.Closeable;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Writes snapshots received from other hosts, at most one per group, and verifies them in steps before publishing them. */
+/**
+ * Writes snapshots received from other hosts, at most one per group, and verifies them in steps
+ * before publishing them.
+ */
 final class SnapshotDownloads {
-    /**
-     * The bytes of a download that one call verifies.
-     */
+    /** The bytes of a download that one call verifies. */
     private static final int PROVEN_BYTES = SnapshotCatalog.BUFFER_BYTES;
 
-private final SnapshotCatalog catalog;
-private final SnapshotRoom spaceGuard;
+    private final SnapshotCatalog catalog;
+    private final SnapshotRoom spaceGuard;
     private final ConcurrentHashMap<GroupId, Fetched> fetched = new ConcurrentHashMap<>();
+
     private static final class Fetched implements Closeable {
         final SnapshotId id;
         final Disk.File file;
         final OutputStream out;
         long bytes;
 
-        /**
-         * Null until all bytes have arrived.
-         */
+        /** Null until all bytes have arrived. */
         @Nullable InputStream readBack;
 
-        /**
-         * Null until verification starts.
-         */
+        /** Null until verification starts. */
         @Nullable SnapshotReader verifier;
 
         Fetched(SnapshotId id, Disk.File file) {
@@ -72,18 +52,21 @@ private final SnapshotRoom spaceGuard;
         }
     }
 
+    SnapshotDownloads(SnapshotCatalog catalog, SnapshotRoom spaceGuard) {
+        this.catalog = catalog;
+        this.spaceGuard = spaceGuard;
+    }
 
-SnapshotDownloads(SnapshotCatalog catalog, SnapshotRoom spaceGuard) {
-this.catalog = catalog;
-this.spaceGuard = spaceGuard;
-}
-
-    void receive(GroupId group, SnapshotId id, long offset, Payload bytes)
-            throws IOException {
+    void receive(GroupId group, SnapshotId id, long offset, Payload bytes) throws IOException {
         Fetched part = offset == 0 ? begin(group, id) : fetched.get(group);
         if (part == null || !part.id.equals(id) || part.bytes != offset) {
             throw new IOException(
-                    "unexpected chunk at offset " + offset + " of snapshot " + id + ": received so far " + (part == null ? "nothing" : part.bytes + " bytes of " + part.id));
+                    "unexpected chunk at offset "
+                            + offset
+                            + " of snapshot "
+                            + id
+                            + ": received so far "
+                            + (part == null ? "nothing" : part.bytes + " bytes of " + part.id));
         }
         try {
             if (offset > 0) {
@@ -113,7 +96,9 @@ this.spaceGuard = spaceGuard;
             SnapshotMeta meta = verifier.finishAs(group, id);
             if (meta.byReference()) {
                 throw new IOException(
-                        "snapshot " + id + " holds no state, so only the replica that took it can use it");
+                        "snapshot "
+                                + id
+                                + " holds no state, so only the replica that took it can use it");
             }
             catalog.publish(part.file.name(), group, id);
             fetched.remove(group);
@@ -162,19 +147,18 @@ this.spaceGuard = spaceGuard;
         }
     }
 
-/** Like {@link #abandon}, but also deletes a file that a failed download left. */
-void discard(GroupId group) throws IOException {
-Fetched part = fetched.remove(group);
-            if (part != null) {
-                part.close();
-            }
-            catalog.deleteIfThere(SnapshotName.fetched(group));
-}
+    /** Like {@link #abandon}, but also deletes a file that a failed download left. */
+    void discard(GroupId group) throws IOException {
+        Fetched part = fetched.remove(group);
+        if (part != null) {
+            part.close();
+        }
+        catalog.deleteIfThere(SnapshotName.fetched(group));
+    }
 
     void close() throws IOException {
         for (Fetched part : fetched.values()) {
             part.close();
         }
     }
-
 }

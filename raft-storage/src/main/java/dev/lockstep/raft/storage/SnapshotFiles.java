@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage;
 
-import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
@@ -10,7 +9,6 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
-import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
@@ -18,50 +16,35 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores snapshots in the host's directory, one file each. A snapshot is written to a temporary file, synced, read back and verified. Only then is it renamed and the directory synced. A published snapshot is therefore complete and durable before any caller learns of it.
+ * Stores snapshots in the host's directory, one file each. A snapshot is written to a temporary
+ * file, synced, read back and verified. Only then is it renamed and the directory synced. A
+ * published snapshot is therefore complete and durable before any caller learns of it.
  */
 final class SnapshotFiles implements SnapshotStore, Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
 
-
-
-
     private final Disk disk;
     private final SnapshotRoom spaceGuard;
-private final SnapshotCatalog catalog;
-private final SnapshotRecovery recovery;
-private final SnapshotDownloads downloads;
-
-
-
-
-
-
+    private final SnapshotCatalog catalog;
+    private final SnapshotRecovery recovery;
+    private final SnapshotDownloads downloads;
 
     SnapshotFiles(Disk disk, SnapshotRoom spaceGuard) throws IOException {
         this.disk = disk;
         this.spaceGuard = spaceGuard;
-this.catalog = new SnapshotCatalog(disk);
-this.recovery = new SnapshotRecovery(disk, catalog);
-this.downloads = new SnapshotDownloads(catalog, spaceGuard);
+        this.catalog = new SnapshotCatalog(disk);
+        this.recovery = new SnapshotRecovery(disk, catalog);
+        this.downloads = new SnapshotDownloads(catalog, spaceGuard);
     }
 
-    /**
-     * Deletes temporary files left by an earlier process.
-     */
+    /** Deletes temporary files left by an earlier process. */
     static void removeUnfinished(Disk disk) throws IOException {
         for (String name : disk.list()) {
             if (SnapshotName.isAside(name)) {
@@ -72,6 +55,7 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
 
     /**
      * Deletes the snapshots of removed groups.
+     *
      * @param removed the keys of groups whose removal is durable
      */
     static void deleteAll(Disk disk, Set<Long> removed) throws IOException {
@@ -87,11 +71,7 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
         return catalog.list(group);
     }
 
-
-
-    /**
-     * Deletes a group's snapshots once its removal is durable. The next open retries failures.
-     */
+    /** Deletes a group's snapshots once its removal is durable. The next open retries failures. */
     void deleteAll(GroupId group) {
         try {
             downloads.discard(group);
@@ -99,12 +79,17 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
                 catalog.delete(group, position);
             }
         } catch (IOException e) {
-            LOG.warn("Could not delete the snapshots of removed group '{}'; the next start retries", group, e);
+            LOG.warn(
+                    "Could not delete the snapshots of removed group '{}'; the next start retries",
+                    group,
+                    e);
         }
     }
 
     /**
-     * Quarantines the snapshots of a group's previous replica. The directory is synced even if there are none: a deleted snapshot must not reappear after a power loss and be taken for the new replica's.
+     * Quarantines the snapshots of a group's previous replica. The directory is synced even if
+     * there are none: a deleted snapshot must not reappear after a power loss and be taken for the
+     * new replica's.
      */
     void setAside(GroupId group) throws IOException {
         catalog.setAside(group);
@@ -115,19 +100,18 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
         catalog.setAside(group, position);
     }
 
-
     /**
-     * Returns the newest snapshot with a valid header and trailer, or null if there is none. The body is read only when the state is restored, because reading it here would block the log for all groups. Older snapshots are kept until then.
+     * Returns the newest snapshot with a valid header and trailer, or null if there is none. The
+     * body is read only when the state is restored, because reading it here would block the log for
+     * all groups. Older snapshots are kept until then.
+     *
      * @param base the log's base; earlier snapshots are unusable
-     * @throws StorageException {@code SNAPSHOT_CORRUPT} if the log needs a snapshot and none is left; another fault if one may be intact but cannot be read now
+     * @throws StorageException {@code SNAPSHOT_CORRUPT} if the log needs a snapshot and none is
+     *     left; another fault if one may be intact but cannot be read now
      */
     @Nullable SnapshotMeta recover(GroupId group, LogPosition base) throws IOException {
         return recovery.recover(group, base);
     }
-
-
-
-
 
     @Override
     public SnapshotId write(GroupId group, SnapshotMeta meta, Content content) throws IOException {
@@ -140,7 +124,8 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
             try (Disk.File file = catalog.create(tempName);
                     OutputStream out =
                             new BufferedOutputStream(
-                                    spaceGuard.watch(tempName, lastBytes, DiskStreams.writing(file)),
+                                    spaceGuard.watch(
+                                            tempName, lastBytes, DiskStreams.writing(file)),
                                     SnapshotCatalog.BUFFER_BYTES)) {
                 SnapshotWriter writer = new SnapshotWriter(out, group, meta);
                 content.writeTo(writer);
@@ -149,10 +134,16 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
                 file.sync();
             }
             try (InputStream in = catalog.openToVerify(tempName)) {
-                SnapshotMeta unusedMeta = SnapshotReader.check(in, catalog.where(tempName), group, id);
+                SnapshotMeta unusedMeta =
+                        SnapshotReader.check(in, catalog.where(tempName), group, id);
             }
             if (!content.isWanted()) {
-                throw new IOException("the snapshot at " + id.position() + " of group '" + group + "' is no longer needed");
+                throw new IOException(
+                        "the snapshot at "
+                                + id.position()
+                                + " of group '"
+                                + group
+                                + "' is no longer needed");
             }
             catalog.publish(tempName, group, id);
             return id;
@@ -161,8 +152,6 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
             throw e;
         }
     }
-
-
 
     @Override
     public void receive(GroupId group, SnapshotId id, long offset, Payload bytes)
@@ -174,9 +163,6 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
     public @Nullable SnapshotMeta prove(GroupId group, SnapshotId id) throws IOException {
         return downloads.verify(group, id);
     }
-
-
-
 
     @Override
     public void abandon(GroupId group) throws IOException {
@@ -207,20 +193,14 @@ this.downloads = new SnapshotDownloads(catalog, spaceGuard);
         return name;
     }
 
-
-
     @Override
     public void delete(GroupId group, LogPosition position) throws IOException {
         catalog.delete(group, position);
     }
 
-
-
-
-
     @Override
     public void close() throws IOException {
         catalog.close();
-downloads.close();
+        downloads.close();
     }
 }

@@ -6,9 +6,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds and parses snapshot file names: group key, term and index, 16 hex digits each.
- */
+/** Builds and parses snapshot file names: group key, term and index, 16 hex digits each. */
 final class SnapshotName {
     private static final Pattern PUBLISHED =
             Pattern.compile("snap-[0-9a-f]{16}-[0-9a-f]{16}-[0-9a-f]{16}\\.dat");
@@ -25,23 +23,17 @@ final class SnapshotName {
                 + String.format(Locale.ROOT, "%016x-%016x.dat", position.term(), position.index());
     }
 
-    /**
-     * Returns the common prefix of a group's files.
-     */
+    /** Returns the common prefix of a group's files. */
     static String prefix(GroupId group) {
         return String.format(Locale.ROOT, "snap-%016x-", group.key());
     }
 
-    /**
-     * Returns the temporary name of a locally taken snapshot.
-     */
+    /** Returns the temporary name of a locally taken snapshot. */
     static String taken(GroupId group) {
         return prefix(group) + "taken.tmp";
     }
 
-    /**
-     * Returns the temporary name of a downloaded snapshot.
-     */
+    /** Returns the temporary name of a downloaded snapshot. */
     static String fetched(GroupId group) {
         return prefix(group) + "fetched.tmp";
     }
@@ -50,9 +42,7 @@ final class SnapshotName {
         return PUBLISHED.matcher(file).matches();
     }
 
-    /**
-     * Returns the group key in a published or temporary name.
-     */
+    /** Returns the group key in a published or temporary name. */
     static long groupKey(String file) {
         return Long.parseUnsignedLong(file.substring(KEY_AT, KEY_AT + DIGITS), 16);
     }
@@ -61,9 +51,7 @@ final class SnapshotName {
         return ASIDE.matcher(file).matches();
     }
 
-    /**
-     * Returns the position in a name, or null if it is not a published snapshot of the group.
-     */
+    /** Returns the position in a name, or null if it is not a published snapshot of the group. */
     static @Nullable LogPosition position(GroupId group, String file) {
         if (!PUBLISHED.matcher(file).matches()) {
             return null;

@@ -3,47 +3,34 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.SnapshotReader;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.Closeable;
-import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Selects the snapshot that a replica starts from; see {@link SnapshotFiles#recover}. Runs on the log writer thread. */
+/**
+ * Selects the snapshot that a replica starts from; see {@link SnapshotFiles#recover}. Runs on the
+ * log writer thread.
+ */
 final class SnapshotRecovery {
-private static final Logger LOG = LoggerFactory.getLogger(SnapshotRecovery.class);
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRecovery.class);
 
+    private final Disk disk;
+    private final SnapshotCatalog catalog;
 
-private final Disk disk;
-private final SnapshotCatalog catalog;
+    SnapshotRecovery(Disk disk, SnapshotCatalog catalog) {
+        this.disk = disk;
+        this.catalog = catalog;
+    }
 
-SnapshotRecovery(Disk disk, SnapshotCatalog catalog) {
-this.disk = disk;
-this.catalog = catalog;
-}
-
-    
     @Nullable SnapshotMeta recover(GroupId group, LogPosition base) throws IOException {
         List<LogPosition> positions = catalog.positions(group);
         Collections.reverse(positions);
@@ -58,7 +45,8 @@ this.catalog = catalog;
                     catalog.markUsable(SnapshotName.published(group, position)); // readable again
                 } catch (IOException e) {
                     LOG.error(
-                            "The snapshot at {} of group '{}' is unusable; looking " + "for an older one",
+                            "The snapshot at {} of group '{}' is unusable; looking "
+                                    + "for an older one",
                             position,
                             group,
                             e);
@@ -94,12 +82,17 @@ this.catalog = catalog;
         return new StorageException(
                 new Fault(
                         Fault.Code.STORAGE_FAILED,
-                        catalog.where(name) + " cannot be read: " + why + ". It may be intact, and nothing was changed. Repair the " + "disk, then close and reopen the group."),
+                        catalog.where(name)
+                                + " cannot be read: "
+                                + why
+                                + ". It may be intact, and nothing was changed. Repair the "
+                                + "disk, then close and reopen the group."),
                 why);
     }
 
     /**
-     * Deletes an older snapshot with a corrupt trailer. One with a read error is kept: it may be readable later, and needed if the newest turns out to be corrupt.
+     * Deletes an older snapshot with a corrupt trailer. One with a read error is kept: it may be
+     * readable later, and needed if the newest turns out to be corrupt.
      */
     private void deleteIfDamaged(GroupId group, LogPosition position) throws IOException {
         String name = SnapshotName.published(group, position);
@@ -111,7 +104,8 @@ this.catalog = catalog;
                 catalog.delete(group, position);
             } else {
                 LOG.warn(
-                        "{} of group '{}' in {} cannot be read; keeping it in case " + "the error is transient",
+                        "{} of group '{}' in {} cannot be read; keeping it in case "
+                                + "the error is transient",
                         name,
                         group,
                         disk,
@@ -130,10 +124,12 @@ this.catalog = catalog;
                 throw Refusal.snapshot(
                         disk,
                         name,
-                        "it belongs to group '" + reader.group() + "' at " + reader.meta().position());
+                        "it belongs to group '"
+                                + reader.group()
+                                + "' at "
+                                + reader.meta().position());
             }
             return reader.meta();
         }
     }
-
 }

@@ -6,14 +6,14 @@ import java.io.OutputStream;
 import java.util.function.BooleanSupplier;
 
 /**
- * Stops a snapshot that does not fit from using the space for the log's next two segments. Otherwise it would repeatedly fill the disk, be deleted and be retried, starving the log. A snapshot that fits may use all free space, because it lets the log shrink.
+ * Stops a snapshot that does not fit from using the space for the log's next two segments.
+ * Otherwise it would repeatedly fill the disk, be deleted and be retried, starving the log. A
+ * snapshot that fits may use all free space, because it lets the log shrink.
  */
 final class SnapshotRoom {
     private static final int KEPT_SEGMENTS = 2;
 
-    /**
-     * Free space is checked each time a snapshot grows by one part in this many of a segment.
-     */
+    /** Free space is checked each time a snapshot grows by one part in this many of a segment. */
     private static final int LITTLE_PART = 16;
 
     private final Disk disk;
@@ -41,6 +41,7 @@ final class SnapshotRoom {
 
     /**
      * Repeats the check if adding {@code part} to a file of {@code bytes} crosses a check interval.
+     *
      * @param left the bytes still to write
      */
     void checkAgain(String snapshot, long bytes, int part, long left) throws IOException {
@@ -51,6 +52,7 @@ final class SnapshotRoom {
 
     /**
      * Wraps the output of a snapshot of unknown size with periodic checks.
+     *
      * @param lastBytes the previous snapshot's size, used as an estimate, or 0 if there is none
      */
     OutputStream watch(String snapshot, long lastBytes, OutputStream out) throws IOException {
@@ -75,9 +77,7 @@ final class SnapshotRoom {
         };
     }
 
-    /**
-     * Reserves nothing if a segment does not fit anyway or the log is at its limit.
-     */
+    /** Reserves nothing if a segment does not fit anyway or the log is at its limit. */
     private long neededByLog() throws IOException {
         boolean needsSome = disk.usableBytes() >= segmentBytes && !logIsFull.getAsBoolean();
         return needsSome ? KEPT_SEGMENTS * segmentBytes : 0;
@@ -87,7 +87,15 @@ final class SnapshotRoom {
         long usable = disk.usableBytes();
         if (usable - kept < left) {
             throw new DiskFullException(
-                    snapshot + " in " + disk + " needs " + left + " more bytes, but the disk has " + usable + " free" + (kept == 0 ? "" : ", of which the log needs " + kept));
+                    snapshot
+                            + " in "
+                            + disk
+                            + " needs "
+                            + left
+                            + " more bytes, but the disk has "
+                            + usable
+                            + " free"
+                            + (kept == 0 ? "" : ", of which the log needs " + kept));
         }
     }
 }

@@ -1,100 +1,86 @@
 package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.DiskFullException;
-import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.RecoveredReplica;
-import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.SnapshotMeta;
-import dev.lockstep.raft.model.StorageException;
-import dev.lockstep.raft.model.WrittenLog;
-import dev.lockstep.raft.spi.HostIdentity;
-import dev.lockstep.raft.spi.LogStore;
-import dev.lockstep.raft.spi.PeerBoots;
-import dev.lockstep.raft.spi.ReplicaWrite;
-import dev.lockstep.raft.spi.SnapshotStore;
-import dev.lockstep.raft.spi.StoredReplica;
-import java.io.Closeable;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.UUID;
-import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps the log within its size limit: drives the {@link Cleaner}, and recycles, deletes or quarantines unneeded segments. Runs on the log writer thread, around each sync. */
+/**
+ * Keeps the log within its size limit: drives the {@link Cleaner}, and recycles, deletes or
+ * quarantines unneeded segments. Runs on the log writer thread, around each sync.
+ */
 final class SpaceReclaimer {
-private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
+    private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
 
-    /**
-     * The number of free-space checks between repeated snapshot requests.
-     */
+    /** The number of free-space checks between repeated snapshot requests. */
     private static final int LOOKS_TO_ASK_AGAIN = 16;
 
-private final Disk disk;
-private final Replicas replicas;
-private final Segments segments;
-private final SegmentSupply preallocator;
-private final LogWriter writer;
-private final Cleaner cleaner;
-private final LogBound bound;
-private final DamagedSegments damaged;
-    /**
-     * Whether entries were dropped since the last search for free segments.
-     */
+    private final Disk disk;
+    private final Replicas replicas;
+    private final Segments segments;
+    private final SegmentSupply preallocator;
+    private final LogWriter writer;
+    private final Cleaner cleaner;
+    private final LogBound bound;
+    private final DamagedSegments damaged;
+
+    /** Whether entries were dropped since the last search for free segments. */
     private boolean mayFree;
-    /**
-     * A segment that has left the log but whose file still has its name, or null.
-     */
+
+    /** A segment that has left the log but whose file still has its name, or null. */
     private @Nullable Segment freeing;
-    /**
-     * Whether the file of {@link #freeing} may be recycled.
-     */
+
+    /** Whether the file of {@link #freeing} may be recycled. */
     private boolean mayReuseFreeing;
+
     private int looks;
 
-SpaceReclaimer(Disk disk, Replicas replicas, Segments segments, SegmentSupply preallocator, LogWriter writer, Cleaner cleaner, LogBound bound, DamagedSegments damaged) {
-this.disk = disk;
-this.replicas = replicas;
-this.segments = segments;
-this.preallocator = preallocator;
-this.writer = writer;
-this.cleaner = cleaner;
-this.bound = bound;
-this.damaged = damaged;
-}
+    SpaceReclaimer(
+            Disk disk,
+            Replicas replicas,
+            Segments segments,
+            SegmentSupply preallocator,
+            LogWriter writer,
+            Cleaner cleaner,
+            LogBound bound,
+            DamagedSegments damaged) {
+        this.disk = disk;
+        this.replicas = replicas;
+        this.segments = segments;
+        this.preallocator = preallocator;
+        this.writer = writer;
+        this.cleaner = cleaner;
+        this.bound = bound;
+        this.damaged = damaged;
+    }
 
-/** Notes that entries were dropped, so that the next sync looks for segments to free. */
-void entriesDropped() { mayFree = true; }
+    /** Notes that entries were dropped, so that the next sync looks for segments to free. */
+    void entriesDropped() {
+        mayFree = true;
+    }
 
-/** Appends the next step of copied entries, for the coming sync to make durable. */
-void beforeSync() throws IOException { cleaner.copy(); }
+    /** Appends the next step of copied entries, for the coming sync to make durable. */
+    void beforeSync() throws IOException {
+        cleaner.copy();
+    }
 
-/** Frees the segments that are no longer needed. Every appended record must be durable. */
-void afterSync() throws IOException {
-boolean copied = cleaner.settle();
-                    if (!damaged.areLetGo() && (isFull() || diskFull() != null)) {
-                        letDamagedGo();
-                    }
-                    boolean freed = (mayFree || copied || freeing != null) && freeSegments();
-                    if (mayFree && freed) {
-                        mayFree = false;
-                        cleaner.plan();
-                    }
-}
+    /** Frees the segments that are no longer needed. Every appended record must be durable. */
+    void afterSync() throws IOException {
+        boolean copied = cleaner.settle();
+        if (!damaged.areLetGo() && (isFull() || diskFull() != null)) {
+            letDamagedGo();
+        }
+        boolean freed = (mayFree || copied || freeing != null) && freeSegments();
+        if (mayFree && freed) {
+            mayFree = false;
+            cleaner.plan();
+        }
+    }
 
-    /**
-     * Returns whether a sync has no reclamation to do, so that appends may overlap it.
-     */
+    /** Returns whether a sync has no reclamation to do, so that appends may overlap it. */
     boolean isIdle() {
         return !mayFree
                 && freeing == null
@@ -134,7 +120,9 @@ boolean copied = cleaner.settle();
         mayFree = true;
         if (first < Long.MAX_VALUE) {
             LOG.warn(
-                    "The log in {} is out of space. {} and other segments with " + "corrupt entries are no longer retained for repair; each is " + "renamed to {}* once its other data is no longer needed",
+                    "The log in {} is out of space. {} and other segments with "
+                            + "corrupt entries are no longer retained for repair; each is "
+                            + "renamed to {}* once its other data is no longer needed",
                     disk,
                     FileNames.segment(first),
                     FileNames.QUARANTINE_PREFIX);
@@ -142,7 +130,9 @@ boolean copied = cleaner.settle();
     }
 
     /**
-     * Frees unneeded segments. Each name is removed durably before the next, so that a crash never leaves a gap.
+     * Frees unneeded segments. Each name is removed durably before the next, so that a crash never
+     * leaves a gap.
+     *
      * @return false if the disk is read-only or too full even for this
      */
     private boolean freeSegments() throws IOException {
@@ -169,11 +159,11 @@ boolean copied = cleaner.settle();
         boolean mayErase =
                 first.sequence() > replicas.keptUpTo() && !damaged.mayHoldLost(first.sequence());
         if (first.isUsable() && mayErase) {
-            preallocator.free(first, mayReuse && bound.maySpare(segments.bytes(), preallocator.spares()));
+            preallocator.free(
+                    first, mayReuse && bound.maySpare(segments.bytes(), preallocator.spares()));
         } else {
             disk.rename(first.name(), FileNames.QUARANTINE_PREFIX + first.name());
             disk.syncDirectory();
         }
     }
-
 }

@@ -9,16 +9,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the files of freed segments for recycling, which is cheaper than zero-filling new ones. Called by the log writer thread.
+ * Keeps the files of freed segments for recycling, which is cheaper than zero-filling new ones.
+ * Called by the log writer thread.
  *
- * <p>A segment is renamed durably before its contents change. A crash therefore leaves either the unchanged segment or a spare file, whose contents are ignored. In its next use the old blocks have another generation and read as blank.
+ * <p>A segment is renamed durably before its contents change. A crash therefore leaves either the
+ * unchanged segment or a spare file, whose contents are ignored. In its next use the old blocks
+ * have another generation and read as blank.
  */
 final class Spares {
     private static final Logger LOG = LoggerFactory.getLogger(Spares.class);
 
-    /**
-     * Further freed segments are deleted.
-     */
+    /** Further freed segments are deleted. */
     static final int MOST = 4;
 
     private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.spare");
@@ -35,16 +36,12 @@ final class Spares {
         this.bytes = (long) blocks * Blocks.BYTES;
     }
 
-    /**
-     * Returns a unique name, from the segment that the file last held.
-     */
+    /** Returns a unique name, from the segment that the file last held. */
     static String name(long sequence) {
         return String.format(Locale.ROOT, "wal-%016x.spare", sequence);
     }
 
-    /**
-     * Adopts the spare files of an earlier process, skipping any that cannot be opened.
-     */
+    /** Adopts the spare files of an earlier process, skipping any that cannot be opened. */
     void recover() throws IOException {
         for (String name : disk.list()) {
             if (NAME.matcher(name).matches()) {
@@ -52,7 +49,12 @@ final class Spares {
                 try {
                     keep = names.size() < MOST && size(name) == bytes;
                 } catch (IOException e) {
-                    LOG.warn("Ignoring spare file {} in {}, which cannot be opened and holds " + "no needed data", name, disk, e);
+                    LOG.warn(
+                            "Ignoring spare file {} in {}, which cannot be opened and holds "
+                                    + "no needed data",
+                            name,
+                            disk,
+                            e);
                     continue;
                 }
                 if (keep) {
@@ -68,9 +70,7 @@ final class Spares {
         return names.size();
     }
 
-    /**
-     * Renames the segment to a spare file or deletes it, durably.
-     */
+    /** Renames the segment to a spare file or deletes it, durably. */
     void free(Segment segment, boolean mayKeep) throws IOException {
         String spare = name(segment.sequence());
         boolean keep = mayKeep && names.size() < MOST && segment.fileBytes() == bytes;
@@ -85,16 +85,12 @@ final class Spares {
         }
     }
 
-    /**
-     * Removes and returns a spare file's name, or null if there is none.
-     */
+    /** Removes and returns a spare file's name, or null if there is none. */
     @Nullable String take() {
         return names.poll();
     }
 
-    /**
-     * Puts back a file that was taken but not used.
-     */
+    /** Puts back a file that was taken but not used. */
     void giveBack(String name) {
         names.addFirst(name);
     }

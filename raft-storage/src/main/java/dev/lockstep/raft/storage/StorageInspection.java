@@ -18,33 +18,40 @@ import org.jspecify.annotations.Nullable;
 /**
  * Gives offline tools access to a data directory.
  *
- * <p>Methods that take a {@link Disk} only read, and the caller is responsible for holding the directory's {@link #lock}. Methods that take a {@link FileStorage} open it as a host does, which locks it and writes to it.
+ * <p>Methods that take a {@link Disk} only read, and the caller is responsible for holding the
+ * directory's {@link #lock}. Methods that take a {@link FileStorage} open it as a host does, which
+ * locks it and writes to it.
  */
 public final class StorageInspection {
     private StorageInspection() {}
 
     /**
-     * Keeps hosts out of a directory until the result is closed. Always lock through this method: opening and closing the lock file directly would release the lock of a host in the same process.
+     * Keeps hosts out of a directory until the result is closed. Always lock through this method:
+     * opening and closing the lock file directly would release the lock of a host in the same
+     * process.
+     *
      * @param directory the data directory
-     * @param shared true for a read lock, which several processes may hold and which creates no file
+     * @param shared true for a read lock, which several processes may hold and which creates no
+     *     file
      * @return the lock, or null if a host or another tool is using the directory
-     * @throws java.nio.file.NoSuchFileException if {@code shared} is true and no host has ever used the directory
+     * @throws java.nio.file.NoSuchFileException if {@code shared} is true and no host has ever used
+     *     the directory
      */
     public static @Nullable Closeable lock(Path directory, boolean shared) throws IOException {
         return shared ? DirectoryLock.shared(directory) : DirectoryLock.exclusive(directory);
     }
 
-    /**
-     * Returns whether the path names a lock file, which must not be opened.
-     */
+    /** Returns whether the path names a lock file, which must not be opened. */
     public static boolean isLock(Path file) {
         return file.endsWith(DirectoryLock.FILE);
     }
 
     /**
      * Reads the identity of the directory's host.
+     *
      * @return the identity, or null if the directory has none
-     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has another format version
+     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has
+     *     another format version
      */
     public static @Nullable HostIdentity identity(Disk disk) throws IOException {
         return IdentityFile.read(disk);
@@ -52,8 +59,10 @@ public final class StorageInspection {
 
     /**
      * Reads the latest boot that the host has seen of each peer directory.
+     *
      * @param cluster the host's cluster
-     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has another format version
+     * @throws dev.lockstep.raft.model.StorageException if the file is corrupt, unreadable or has
+     *     another format version
      */
     public static List<HostIdentity> peers(Disk disk, ClusterId cluster) throws IOException {
         return PeersFile.read(disk, cluster).boots();
@@ -61,6 +70,7 @@ public final class StorageInspection {
 
     /**
      * Reads every block of every segment, continuing after corruption.
+     *
      * @param host the incarnation of the directory's host
      * @param visitor receives the findings in log order
      */
@@ -68,29 +78,24 @@ public final class StorageInspection {
         new LogWalk(disk, host, visitor).run();
     }
 
-    /**
-     * Returns the names of the segment files in log order.
-     */
+    /** Returns the names of the segment files in log order. */
     public static List<String> segments(Disk disk) throws IOException {
         return disk.list().stream().filter(FileNames::isSegment).toList();
     }
 
-    /**
-     * Returns the names of the published snapshot files of all groups.
-     */
+    /** Returns the names of the published snapshot files of all groups. */
     public static List<String> snapshots(Disk disk) throws IOException {
         return disk.list().stream().filter(SnapshotName::isPublished).toList();
     }
 
-    /**
-     * Returns the file name of a published snapshot.
-     */
+    /** Returns the file name of a published snapshot. */
     public static String snapshotName(GroupId group, LogPosition position) {
         return SnapshotName.published(group, position);
     }
 
     /**
-     * Opens a log whose end was hidden on purpose. A regular open would conclude that the newest segments are lost and reset every replica.
+     * Opens a log whose end was hidden on purpose. A regular open would conclude that the newest
+     * segments are lost and reset every replica.
      */
     public static LogStore openBeginning(FileStorage place, ClusterId cluster, NodeId node)
             throws IOException {
@@ -98,7 +103,9 @@ public final class StorageInspection {
     }
 
     /**
-     * Returns whether a host refuses to bootstrap groups in this directory, because earlier corruption left it unknown which groups it held.
+     * Returns whether a host refuses to bootstrap groups in this directory, because earlier
+     * corruption left it unknown which groups it held.
+     *
      * @param store a store opened by {@link FileStorage}
      */
     public static boolean mayLackGroups(LogStore store) {
@@ -106,7 +113,9 @@ public final class StorageInspection {
     }
 
     /**
-     * Declares that earlier corruption lost no groups other than the known ones. Any other group then counts as new, including one opened since that has not heard from another member. Takes the directory's lock. The change is durable on return.
+     * Declares that earlier corruption lost no groups other than the known ones. Any other group
+     * then counts as new, including one opened since that has not heard from another member. Takes
+     * the directory's lock. The change is durable on return.
      */
     public static void allowFounding(FileStorage place, ClusterId cluster, NodeId node)
             throws IOException {
@@ -116,7 +125,9 @@ public final class StorageInspection {
     }
 
     /**
-     * Returns the keys of groups that had an earlier replica in the directory, and so cannot be bootstrapped there. The set contains 0 if there may be unknown others.
+     * Returns the keys of groups that had an earlier replica in the directory, and so cannot be
+     * bootstrapped there. The set contains 0 if there may be unknown others.
+     *
      * @param store a store opened by {@link FileStorage}
      */
     public static SortedSet<Long> formerGroups(LogStore store) {
@@ -124,7 +135,9 @@ public final class StorageInspection {
     }
 
     /**
-     * Initializes a directory with a new host incarnation and empty replicas that keep their incarnations from another directory. No host may ever open the other directory again.
+     * Initializes a directory with a new host incarnation and empty replicas that keep their
+     * incarnations from another directory. No host may ever open the other directory again.
+     *
      * @param incarnations the incarnation of each replica to keep
      * @param former the other directory's {@link #formerGroups}, or an empty set for a new cluster
      * @return the open store, which the caller must close

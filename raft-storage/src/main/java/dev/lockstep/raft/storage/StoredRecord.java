@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes one intact log record. Immutable.
+ *
  * @param file the name of the segment file
  * @param offset the file offset at which the record starts
  * @param batch the number of its batch
@@ -34,9 +35,7 @@ public record StoredRecord(
         Payload body) {
     private static final int ENTRY_HEAD_BYTES = 1 + Long.BYTES;
 
-    /**
-     * Returns the group named in a REPLICA record, or null for other or malformed records.
-     */
+    /** Returns the group named in a REPLICA record, or null for other or malformed records. */
     public @Nullable GroupId named() {
         if (!kind.equals(RecordKind.REPLICA.name())) {
             return null;
@@ -50,25 +49,19 @@ public record StoredRecord(
         }
     }
 
-    /**
-     * Returns whether this record removes a replica, invalidating its earlier records.
-     */
+    /** Returns whether this record removes a replica, invalidating its earlier records. */
     public boolean isRemoval() {
         return kind.equals(RecordKind.LOST.name()) && term == RecordDraft.REMOVED;
     }
 
-    /**
-     * Returns an entry's payload, or an empty payload for other records.
-     */
+    /** Returns an entry's payload, or an empty payload for other records. */
     public Payload payload() {
         return kind.equals(RecordKind.ENTRY.name()) && body.size() >= ENTRY_HEAD_BYTES
                 ? body.from(ENTRY_HEAD_BYTES)
                 : Payload.EMPTY;
     }
 
-    /**
-     * Returns a human-readable description of the body.
-     */
+    /** Returns a human-readable description of the body. */
     public String says() {
         try {
             ByteBuffer bytes = body.asByteBuffer();

@@ -4,6 +4,7 @@ import java.io.IOException;
 
 /**
  * The part of a segment after its last intact batch.
+ *
  * @param verdict its classification
  * @param from the first block after that batch
  * @param until the block after the last non-blank one, or {@code from} if all are blank
@@ -11,28 +12,25 @@ import java.io.IOException;
  */
 record Tail(Verdict verdict, int from, int until, int bad) {
     enum Verdict {
-        /**
-         * Nothing was written.
-         */
+        /** Nothing was written. */
         CLEAN,
-        /**
-         * Only a marker remains, so the erasure of a torn batch may be incomplete.
-         */
+        /** Only a marker remains, so the erasure of a torn batch may be incomplete. */
         WIPED,
-        /**
-         * A batch with an unwritten block, whose sync therefore never returned.
-         */
+        /** A batch with an unwritten block, whose sync therefore never returned. */
         TORN,
-        /**
-         * Data that may have been synced and has changed since.
-         */
+        /** Data that may have been synced and has changed since. */
         ROTTEN
     }
 
     /**
-     * Classifies the blocks from {@code from} on. No intact batch starts there, and no batch starts later.
+     * Classifies the blocks from {@code from} on. No intact batch starts there, and no batch starts
+     * later.
      *
-     * <p>Only one batch is written at a time, so a crash can leave only blocks of a batch that starts at {@code from}. It is torn if that block is blank, or is intact and another block of its batch is blank. If that block is corrupt, it may have been a complete, synced batch. Without a usable segment header no block can be validated, so nothing proves that the batch was torn.
+     * <p>Only one batch is written at a time, so a crash can leave only blocks of a batch that
+     * starts at {@code from}. It is torn if that block is blank, or is intact and another block of
+     * its batch is blank. If that block is corrupt, it may have been a complete, synced batch.
+     * Without a usable segment header no block can be validated, so nothing proves that the batch
+     * was torn.
      */
     static Tail judge(SegmentReader reader, int from) throws IOException {
         int until = from;
@@ -59,16 +57,12 @@ record Tail(Verdict verdict, int from, int until, int bad) {
         return new Tail(torn ? Verdict.TORN : Verdict.ROTTEN, from, until, bad);
     }
 
-    /**
-     * Returns whether the segment's data ends with its last intact batch.
-     */
+    /** Returns whether the segment's data ends with its last intact batch. */
     boolean holdsNothing() {
         return verdict == Verdict.CLEAN || verdict == Verdict.WIPED;
     }
 
-    /**
-     * Returns the end of the batch that provably starts at {@code from}, or else {@code from}.
-     */
+    /** Returns the end of the batch that provably starts at {@code from}, or else {@code from}. */
     private static int batchUntil(SegmentReader reader, int from) throws IOException {
         return switch (reader.state(from)) {
             case BLANK, MARKED -> from + 1;

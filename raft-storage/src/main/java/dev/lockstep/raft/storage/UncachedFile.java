@@ -9,7 +9,8 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a file with {@code O_DIRECT}, for verification. The page cache would return recently written data intact whatever the disk stored. Not thread-safe.
+ * Reads a file with {@code O_DIRECT}, for verification. The page cache would return recently
+ * written data intact whatever the disk stored. Not thread-safe.
  */
 final class UncachedFile implements Disk.File {
     private static final int MOST_BYTES = 256 << 10;
@@ -18,9 +19,7 @@ final class UncachedFile implements Disk.File {
     private final FileChannel channel;
     private final int unit;
 
-    /**
-     * The last chunk read, which starts at file offset {@link #from}.
-     */
+    /** The last chunk read, which starts at file offset {@link #from}. */
     private final ByteBuffer chunk;
 
     private long from;
@@ -36,7 +35,9 @@ final class UncachedFile implements Disk.File {
 
     /**
      * Returns null if the file system, device or platform does not support direct I/O.
-     * @param known whether support is established; an error is then thrown as a disk failure, which a cached read would hide
+     *
+     * @param known whether support is established; an error is then thrown as a disk failure, which
+     *     a cached read would hide
      */
     static @Nullable UncachedFile open(Path path, boolean known) throws IOException {
         FileChannel channel;
@@ -59,9 +60,7 @@ final class UncachedFile implements Disk.File {
         return of(path, channel, unit, known);
     }
 
-    /**
-     * Like {@link #open}, for an open channel. Closes the channel if the first read fails.
-     */
+    /** Like {@link #open}, for an open channel. Closes the channel if the first read fails. */
     static @Nullable UncachedFile of(Path path, FileChannel channel, int unit, boolean known)
             throws IOException {
         try {

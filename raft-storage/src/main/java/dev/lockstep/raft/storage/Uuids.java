@@ -5,7 +5,8 @@ import java.util.UUID;
 import java.util.random.RandomGenerator;
 
 /**
- * Generates UUIDs from a given random source, so that simulations are repeatable. They have version 4, or version 8 for witness incarnations.
+ * Generates UUIDs from a given random source, so that simulations are repeatable. They have version
+ * 4, or version 8 for witness incarnations.
  */
 final class Uuids {
     private static final int RANDOM = 4;

@@ -8,7 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * A small checksummed file that is replaced atomically: by a rename or, on a full disk, by overwriting a single sector. It starts with an envelope:
+ * A small checksummed file that is replaced atomically: by a rename or, on a full disk, by
+ * overwriting a single sector. It starts with an envelope:
  *
  * <pre>
  *   0  8 bytes  which kind of file
@@ -18,7 +19,8 @@ import java.util.zip.CRC32C;
  *  20           its content
  * </pre>
  *
- *  The envelope is the same in every format version.
+ * The envelope is the same in every format version.
+ *
  * @param name the file name; the temporary file adds {@link #ASIDE}
  * @param content the file's description in messages
  * @param advice the consequence and remedy to report if it is corrupt
@@ -35,9 +37,7 @@ record WholeFile(
         return disk.list().contains(name);
     }
 
-    /**
-     * Returns a buffer for new contents, positioned after the envelope.
-     */
+    /** Returns a buffer for new contents, positioned after the envelope. */
     ByteBuffer begin() {
         ByteBuffer bytes = ByteBuffer.allocate(maxBytes);
         return bytes.putLong(magic).putInt(version).putInt(0).putInt(0);
@@ -45,6 +45,7 @@ record WholeFile(
 
     /**
      * Replaces the file durably.
+     *
      * @throws DiskFullException if there is no space; the file then has its old or its new contents
      */
     void replace(Disk disk, ByteBuffer begun) throws IOException {
@@ -70,9 +71,7 @@ record WholeFile(
         }
     }
 
-    /**
-     * Deletes the temporary file to release its space.
-     */
+    /** Deletes the temporary file to release its space. */
     private void giveUpAside(Disk disk, DiskFullException why) {
         try {
             removeAside(disk);
@@ -82,7 +81,8 @@ record WholeFile(
     }
 
     /**
-     * Overwrites the file in place, which needs no free space. This is atomic only if the size is unchanged and within one sector.
+     * Overwrites the file in place, which needs no free space. This is atomic only if the size is
+     * unchanged and within one sector.
      */
     private void writeOver(Disk disk, ByteBuffer bytes, DiskFullException why) throws IOException {
         if (bytes.limit() > Blocks.BYTES || !isIn(disk)) {
@@ -97,9 +97,7 @@ record WholeFile(
         }
     }
 
-    /**
-     * Deletes a leftover temporary file.
-     */
+    /** Deletes a leftover temporary file. */
     void removeAside(Disk disk) throws IOException {
         if (disk.list().contains(name + ASIDE)) {
             disk.delete(name + ASIDE);
@@ -108,6 +106,7 @@ record WholeFile(
 
     /**
      * Reads the file and verifies the envelope.
+     *
      * @return a buffer positioned at the contents
      * @throws StorageException if the file is corrupt, unreadable or has another format version
      */
@@ -130,7 +129,14 @@ record WholeFile(
             throw new StorageException(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            name + " in " + disk + " has format version " + found + "; this version of Lockstep reads " + version + ". Nothing was changed. Open it with the version that wrote it."));
+                            name
+                                    + " in "
+                                    + disk
+                                    + " has format version "
+                                    + found
+                                    + "; this version of Lockstep reads "
+                                    + version
+                                    + ". Nothing was changed. Open it with the version that wrote it."));
         }
         return bytes;
     }
@@ -144,7 +150,13 @@ record WholeFile(
             throw new StorageException(
                     new Fault(
                             Fault.Code.STORAGE_FAILED,
-                            name + " in " + disk + ": the file cannot be read (" + e.getMessage() + "). Repair the disk and restart. If the read error persists:" + advice),
+                            name
+                                    + " in "
+                                    + disk
+                                    + ": the file cannot be read ("
+                                    + e.getMessage()
+                                    + "). Repair the disk and restart. If the read error persists:"
+                                    + advice),
                     e);
         }
     }

@@ -6,13 +6,9 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rejects a write that recovery would treat as corrupt, before any part of it is applied.
- */
+/** Rejects a write that recovery would treat as corrupt, before any part of it is applied. */
 final class WriteRules {
-    /**
-     * The 64 MiB maximum of the group options, plus space for a command's envelope.
-     */
+    /** The 64 MiB maximum of the group options, plus space for a command's envelope. */
     private static final int MOST_PAYLOAD_BYTES = 65 << 20;
 
     private WriteRules() {}
@@ -41,7 +37,9 @@ final class WriteRules {
                     replica,
                     isKept
                             ? replica.refusalOfCopy(copy.position())
-                            : "a copy of " + copy.position() + " is outside the log that this write leaves");
+                            : "a copy of "
+                                    + copy.position()
+                                    + " is outside the log that this write leaves");
         }
         for (Entry entry : write.entries()) {
             demand(replica, ReplicaLog.refusal(last, hardState, entry));

@@ -86,7 +86,8 @@ class ChannelFileTest {
     }
 
     @Test
-    void aReaderThatIsInterruptedReadsAndIsStillInterruptedAndTheWriterContinues() throws IOException {
+    void aReaderThatIsInterruptedReadsAndIsStillInterruptedAndTheWriterContinues()
+            throws IOException {
         try (ChannelFile file = ChannelFile.open(path, new LargeWrites())) {
             for (int i = 0; i < 3; i++) {
                 Thread.currentThread().interrupt();

@@ -177,7 +177,9 @@ class CleaningTest {
         append(store, QUIET, 20, 1500);
         append(store, BUSY, 15, 900);
         compact(store, BUSY);
-        assertThat(segments()).as("half of it would have to be copied").contains(FileNames.segment(1));
+        assertThat(segments())
+                .as("half of it would have to be copied")
+                .contains(FileNames.segment(1));
         append(store, BUSY, 70, 900);
         compact(store, BUSY);
         append(store, BUSY, 10, 900);
@@ -217,7 +219,9 @@ class CleaningTest {
         append(store, QUIET, 1, 400);
         store.close();
         try (LogStore rotten = open(2, 100)) {
-            disk.flip(FileNames.segment(1), indexOf(disk.bytes(FileNames.segment(1)), entry(1, 2, 400)));
+            disk.flip(
+                    FileNames.segment(1),
+                    indexOf(disk.bytes(FileNames.segment(1)), entry(1, 2, 400)));
             append(rotten, BUSY, 60, 900);
             compact(rotten, BUSY);
             append(rotten, BUSY, 60, 900);
@@ -326,7 +330,8 @@ class CleaningTest {
 
     /** A snapshot of each would have to be taken before the one that frees something. */
     @Test
-    void theGroupWithMostInOldSegmentsIsAskedFirstAndManyWithNextToNothingAreNot() throws IOException {
+    void theGroupWithMostInOldSegmentsIsAskedFirstAndManyWithNextToNothingAreNot()
+            throws IOException {
         LogStore store = open(1, 40);
         GroupId second = GroupId.of("a-second");
         List<GroupId> quiet = new ArrayList<>();

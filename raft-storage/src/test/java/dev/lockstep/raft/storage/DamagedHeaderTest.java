@@ -29,7 +29,9 @@ class DamagedHeaderTest {
                 store.append(entries(GROUP, entry(1, i, 700)));
                 store.sync();
             }
-            assertThat(disk.list()).contains(FileNames.segment(4)).doesNotContain(FileNames.segment(5));
+            assertThat(disk.list())
+                    .contains(FileNames.segment(4))
+                    .doesNotContain(FileNames.segment(5));
             return store.replica(GROUP);
         }
     }

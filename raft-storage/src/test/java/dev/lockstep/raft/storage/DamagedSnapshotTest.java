@@ -211,7 +211,8 @@ class DamagedSnapshotTest {
             assertThat(replica.base()).isEqualTo(at(base));
             assertThat(replica.lastIndex()).isEqualTo(LAST);
             assertThat(replica.damage().code()).isEqualTo(Fault.Code.SNAPSHOT_CORRUPT);
-            assertThat(replica.damage().message()).contains("snap", "requested from the other members");
+            assertThat(replica.damage().message())
+                    .contains("snap", "requested from the other members");
             return replica.id().incarnation();
         }
     }

@@ -160,7 +160,8 @@ class LostBatchesTest {
     }
 
     @Test
-    void theLastBatchIsKnownByItsRecordsWhenOnlyItsTrailerBecomesCorrupt() throws IOException, Damage {
+    void theLastBatchIsKnownByItsRecordsWhenOnlyItsTrailerBecomesCorrupt()
+            throws IOException, Damage {
         int last = log.batch(append(GROUP, 1, ENDS_WITH_A_BLOCK));
         assertThat(log.next() - last).as("blocks").isEqualTo(2);
         log.rot(1, last + 1);

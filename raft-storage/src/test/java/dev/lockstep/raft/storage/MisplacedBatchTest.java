@@ -225,7 +225,8 @@ class MisplacedBatchTest {
         assertThat(heard.damages.get(0).code()).isEqualTo(Fault.Code.LOG_CORRUPT);
         assertThat(heard.damages.get(0).what())
                 .isEqualTo(
-                        "its header is corrupt, so current blocks cannot be distinguished" + " from stale ones");
+                        "its header is corrupt, so current blocks cannot be distinguished"
+                                + " from stale ones");
         assertThat(heard.records).isEmpty();
     }
 

@@ -136,7 +136,9 @@ class OpeningTest {
             store.append(term(GroupId.of("g0"), 1));
             store.sync();
         }
-        disk.flip(FileNames.segment(1), vote + 100); // so the group begins anew, in a segment of its own
+        disk.flip(
+                FileNames.segment(1),
+                vote + 100); // so the group begins anew, in a segment of its own
 
         Thread opening = Thread.currentThread();
         List<Thread> makers = new CopyOnWriteArrayList<>();
@@ -302,7 +304,8 @@ class OpeningTest {
     void segmentsInTheWrongOrderAreRefused() throws IOException {
         fillThreeSegments();
         byte[] first = disk.bytes(FileNames.segment(1));
-        disk.put(FileNames.segment(1), disk.bytes(FileNames.segment(2))).put(FileNames.segment(2), first);
+        disk.put(FileNames.segment(1), disk.bytes(FileNames.segment(2)))
+                .put(FileNames.segment(2), first);
         assertRefused(Fault.Code.LOG_CORRUPT, FileNames.segment(1), this::open);
     }
 
@@ -361,7 +364,8 @@ class OpeningTest {
                 .put(SegmentMaker.ASIDE, new byte[700])
                 .put(FileNames.IDENTITY + WholeFile.ASIDE, new byte[3]);
         open().close();
-        assertThat(disk.list()).containsExactly("identity", FileNames.segment(1), FileNames.segment(2));
+        assertThat(disk.list())
+                .containsExactly("identity", FileNames.segment(1), FileNames.segment(2));
     }
 
     @Test

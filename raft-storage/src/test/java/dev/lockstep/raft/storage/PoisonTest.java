@@ -35,8 +35,7 @@ class PoisonTest {
     /** 1 is the batch's write, 2 its sync. */
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void afterAFailureEveryCallFailsWithItsCauseAndNothingIsRetried(int which)
-            throws IOException {
+    void afterAFailureEveryCallFailsWithItsCauseAndNothingIsRetried(int which) throws IOException {
         store.append(entries(GROUP, entry(1, 2, 10)));
         disk.failAt(disk.operations() + which);
         assertPoisoned(() -> store.sync());

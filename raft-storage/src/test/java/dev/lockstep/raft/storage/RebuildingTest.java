@@ -436,7 +436,9 @@ class RebuildingTest {
         lose(replicaRecord(Samples.replicaLog(GROUP, 2)));
         tell(checkpointEnd(1, RecordDraft.AFTER_DAMAGE));
         assertThat(fatal()).isNotNull();
-        assertThat(fatal().what()).contains(FileNames.segment(2)).contains("after earlier corruption");
+        assertThat(fatal().what())
+                .contains(FileNames.segment(2))
+                .contains("after earlier corruption");
     }
 
     @Test

@@ -246,7 +246,10 @@ class RecoveredTailTest {
                     int block = fails && nth > 1 ? 2 : offset / Blocks.BYTES;
                     assertThat(e)
                             .hasMessageContaining(
-                                    FileNames.segment(1) + " at offset " + block * Blocks.BYTES + " ");
+                                    FileNames.segment(1)
+                                            + " at offset "
+                                            + block * Blocks.BYTES
+                                            + " ");
                     outcomes.add("refused");
                 }
                 assertThat(copy.bytes(FileNames.segment(1))).as("read %d", nth).isEqualTo(whole);

@@ -116,8 +116,10 @@ class ReplicaLogTest {
         addConfigurations(behind, 2);
         assertThat(behind.refusal(8)).isNull();
         assertThat(behind.refusal(9)).isNull();
-        assertThat(behind.refusal(7)).isEqualTo("cannot truncate from 7 in a log that holds 8 to 9");
-        assertThat(behind.refusal(10)).isEqualTo("cannot truncate from 10 in a log that holds 8 to 9");
+        assertThat(behind.refusal(7))
+                .isEqualTo("cannot truncate from 7 in a log that holds 8 to 9");
+        assertThat(behind.refusal(10))
+                .isEqualTo("cannot truncate from 10 in a log that holds 8 to 9");
     }
 
     @Test
@@ -152,7 +154,8 @@ class ReplicaLogTest {
         HardState hardState = new HardState(4, null);
         assertThat(ReplicaLog.refusal(last, hardState, 3, 8)).isNull();
         assertThat(ReplicaLog.refusal(last, hardState, 4, 8)).isNull();
-        assertThat(ReplicaLog.refusal(last, hardState, 3, 9)).startsWith("entry 3:9 cannot follow ");
+        assertThat(ReplicaLog.refusal(last, hardState, 3, 9))
+                .startsWith("entry 3:9 cannot follow ");
         assertThat(ReplicaLog.refusal(last, hardState, 2, 8))
                 .startsWith("entry 2:8 has an older term than its predecessor ");
         assertThat(ReplicaLog.refusal(last, hardState, 5, 8))

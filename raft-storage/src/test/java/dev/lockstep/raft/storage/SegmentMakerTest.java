@@ -177,7 +177,8 @@ class SegmentMakerTest {
 
     /** As where its disk didn't read it any more, and a copy has other bytes for that. */
     @Test
-    void whatWasCorruptedInTheFirstPageOfASpareFileIsNoCorruptionOfTheNextSegment() throws IOException {
+    void whatWasCorruptedInTheFirstPageOfASpareFileIsNoCorruptionOfTheNextSegment()
+            throws IOException {
         Segment first = taken(1);
         supply.free(first, true);
         try (Disk.File spare = disk.open(Spares.name(1))) {

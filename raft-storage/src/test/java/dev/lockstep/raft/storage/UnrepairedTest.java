@@ -110,8 +110,11 @@ class UnrepairedTest {
             assertThat(segments()).isLessThan(6);
             assertOnlyTheSecondIsLost(store);
         }
-        assertThat(rotten(disk.bytes(FileNames.QUARANTINE_PREFIX + FileNames.segment(1)))).isEqualTo(evidence);
-        assertThat(disk.list()).filteredOn(name -> name.startsWith(FileNames.QUARANTINE_PREFIX)).hasSize(1);
+        assertThat(rotten(disk.bytes(FileNames.QUARANTINE_PREFIX + FileNames.segment(1))))
+                .isEqualTo(evidence);
+        assertThat(disk.list())
+                .filteredOn(name -> name.startsWith(FileNames.QUARANTINE_PREFIX))
+                .hasSize(1);
         for (long life = 3; life <= 4; life++) {
             try (LogStore store = open(disk, life)) {
                 assertOnlyTheSecondIsLost(store);
