@@ -7,6 +7,15 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
+import dev.lockstep.raft.storage.io.FileSystemDisk;
+import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.io.MemoryShortage;
+import dev.lockstep.raft.storage.io.StagingBuffers;
+import dev.lockstep.raft.storage.snapshot.RateLimitedDisk;
+import dev.lockstep.raft.storage.snapshot.RateLimiter;
+import dev.lockstep.raft.storage.wal.LogOpener;
+import dev.lockstep.raft.storage.wal.LogSizeLimit;
+import dev.lockstep.raft.storage.wal.OpeningThread;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -21,14 +30,14 @@ import java.util.random.RandomGenerator;
  * <p>Instances are immutable; each {@code with} method returns a copy.
  */
 public final class FileStorage implements Storage {
-    private static final int LEAST_SEGMENT_BYTES = 8 << 10;
-    private static final int MOST_SEGMENT_BYTES = 1 << 30;
+    private static final int MIN_SEGMENT_BYTES = 8 << 10;
+    private static final int MAX_SEGMENT_BYTES = 1 << 30;
     private static final int SEGMENT_BYTES_STEP = 4 << 10;
     private static final int SEGMENT_BYTES = 64 << 20;
 
     private final DiskOpener opener;
     private final RandomGenerator random;
-    private final Helpers executors;
+    private final IoExecutors executors;
     private final int segmentBytes;
     private final long logBytes;
     private final long snapshotBytesPerSecond;
@@ -40,7 +49,7 @@ public final class FileStorage implements Storage {
     private FileStorage(
             DiskOpener opener,
             RandomGenerator random,
-            Helpers executors,
+            IoExecutors executors,
             int segmentBytes,
             long logBytes,
             long snapshotBytesPerSecond) {
@@ -65,9 +74,9 @@ public final class FileStorage implements Storage {
                     return FileSystemDisk.in(directory);
                 },
                 new SecureRandom(),
-                Helpers.THREADS,
+                IoExecutors.THREADS,
                 SEGMENT_BYTES,
-                LogBound.DEFAULT_BYTES,
+                LogSizeLimit.DEFAULT_BYTES,
                 0);
     }
 
@@ -86,9 +95,9 @@ public final class FileStorage implements Storage {
         return new FileStorage(
                 () -> disk,
                 random,
-                Helpers.none(preparing),
+                IoExecutors.none(preparing),
                 SEGMENT_BYTES,
-                LogBound.DEFAULT_BYTES,
+                LogSizeLimit.DEFAULT_BYTES,
                 0);
     }
 
@@ -100,16 +109,16 @@ public final class FileStorage implements Storage {
      * @throws IllegalArgumentException if the size is invalid
      */
     public FileStorage withSegmentBytes(int bytes) {
-        if (bytes < LEAST_SEGMENT_BYTES
-                || bytes > MOST_SEGMENT_BYTES
+        if (bytes < MIN_SEGMENT_BYTES
+                || bytes > MAX_SEGMENT_BYTES
                 || bytes % SEGMENT_BYTES_STEP != 0) {
             throw new IllegalArgumentException(
                     "the segment size must be a multiple of "
                             + SEGMENT_BYTES_STEP
                             + " bytes, from "
-                            + LEAST_SEGMENT_BYTES
+                            + MIN_SEGMENT_BYTES
                             + " to "
-                            + MOST_SEGMENT_BYTES
+                            + MAX_SEGMENT_BYTES
                             + ": "
                             + bytes);
         }
@@ -166,7 +175,7 @@ public final class FileStorage implements Storage {
      *     is not data loss
      */
     LogStore open(ClusterId cluster, NodeId node, boolean cut) throws IOException {
-        if (!executors.equals(Helpers.THREADS)) {
+        if (!executors.equals(IoExecutors.THREADS)) {
             return openInThisThread(cluster, node, cut);
         }
         try {
@@ -178,14 +187,14 @@ public final class FileStorage implements Storage {
 
     private LogStore openInThisThread(ClusterId cluster, NodeId node, boolean cut)
             throws IOException {
-        LogBound bound = new LogBound(logBytes, segmentBytes);
+        LogSizeLimit bound = new LogSizeLimit(logBytes, segmentBytes);
         Disk disk = opener.open();
         Disk limited =
                 snapshotBytesPerSecond == 0
                         ? disk
-                        : new PacedDisk(disk, Pace.of(snapshotBytesPerSecond));
+                        : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
         try {
-            return new Opening(limited, random, executors, bound, cut).open(cluster, node);
+            return new LogOpener(limited, random, executors, bound, cut).open(cluster, node);
         } catch (DiskFullException e) {
             throw new StorageException(
                     new Fault(

@@ -4,6 +4,18 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.storage.StoredDamage.LostRecord;
+import dev.lockstep.raft.storage.format.BatchDirectory;
+import dev.lockstep.raft.storage.format.BatchFooter;
+import dev.lockstep.raft.storage.format.BatchHeader;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.CorruptDataException;
+import dev.lockstep.raft.storage.format.RecordHeader;
+import dev.lockstep.raft.storage.format.RecordKind;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.segment.MissingSegmentDetector;
+import dev.lockstep.raft.storage.segment.Segment;
+import dev.lockstep.raft.storage.segment.SegmentReader;
+import dev.lockstep.raft.storage.segment.SegmentTail;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -23,7 +35,7 @@ final class LogWalk {
     private final UUID host;
     private final LogVisitor visitor;
     private final CRC32C crc = new CRC32C();
-    private final ReserveUse reserve = new ReserveUse();
+    private final MissingSegmentDetector reserve = new MissingSegmentDetector();
 
     /** The number of the last intact batch, or 0 before the first. */
     private long number;
@@ -64,7 +76,7 @@ final class LogWalk {
             }
         }
         long last = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(names.size() - 1));
-        if (reserve.provesOneBehind(last)) {
+        if (reserve.provesSuccessorOf(last)) {
             String what =
                     "it is missing, but existed before the previous segment's last entries were written";
             damage(Fault.Code.LOG_GAP, FileNames.segment(last + 1), 0, 0, what, List.of(), false);
@@ -95,12 +107,12 @@ final class LogWalk {
                 return segment;
             }
             if (segment.isUsable()) {
-                tellHeader(name, "its header is corrupt, but was reconstructed from its batches");
+                reportHeader(name, "its header is corrupt, but was reconstructed from its batches");
                 return segment;
             }
             segment.file().close();
             if (segment.state() == Segment.State.UNUSED) {
-                tellHeader(name, "its header is corrupt, but the segment was never used");
+                reportHeader(name, "its header is corrupt, but the segment was never used");
                 return null;
             }
             boolean unreadable = segment.state() == Segment.State.UNREADABLE;
@@ -118,7 +130,7 @@ final class LogWalk {
     }
 
     /** Reports a harmless corrupt header, which does not account for missing batches. */
-    private void tellHeader(String name, String what) {
+    private void reportHeader(String name, String what) {
         visitor.damage(
                 new StoredDamage(
                         Fault.Code.LOG_CORRUPT,
@@ -171,8 +183,8 @@ final class LogWalk {
 
     /** Given that no intact batch follows, returns whether none was ever durable from here on. */
     private boolean isEnd(SegmentReader reader, int at, boolean isLast) throws IOException {
-        Tail tail = Tail.judge(reader, at);
-        if (tail.verdict() == Tail.Verdict.TORN && isLast) {
+        SegmentTail tail = SegmentTail.classify(reader, at);
+        if (tail.verdict() == SegmentTail.Verdict.TORN && isLast) {
             visitor.unfinished(reader.segment().name(), offset(at));
             return true;
         }
@@ -213,14 +225,14 @@ final class LogWalk {
 
     private void batch(Segment segment, int at, ByteBuffer data) throws IOException {
         try {
-            BatchHead head = BatchHead.read(data);
-            checkPlace(head, segment, at, data);
+            BatchHeader head = BatchHeader.read(data);
+            checkLocation(head, segment, at, data);
             number = head.number();
             explained = false;
             directory =
                     BatchDirectory.isEchoed(head.directoryBytes()) ? head.directory(data) : null;
             records(head, data, segment, at);
-        } catch (Damage e) {
+        } catch (CorruptDataException e) {
             damaged(segment, at, e.what(), List.of(), false);
         } catch (BufferUnderflowException
                 | IndexOutOfBoundsException
@@ -229,15 +241,16 @@ final class LogWalk {
         }
     }
 
-    private void checkPlace(BatchHead head, Segment segment, int at, ByteBuffer data)
-            throws Damage {
+    private void checkLocation(BatchHeader head, Segment segment, int at, ByteBuffer data)
+            throws CorruptDataException {
         if (head.segment() != segment.sequence()
                 || head.blocks() != data.limit() / Blocks.DATA_BYTES) {
-            throw new Damage(head + " was written for another location");
+            throw new CorruptDataException(head + " was written for another location");
         }
         boolean isFirst = number == 0 && !explained;
         if (isFirst ? segment.sequence() == 1 && head.number() > 1 : head.number() <= number) {
-            throw new Damage("batch " + head.number() + " cannot follow batch " + number);
+            throw new CorruptDataException(
+                    "batch " + head.number() + " cannot follow batch " + number);
         }
         if (isFirst || explained) {
             return;
@@ -248,22 +261,23 @@ final class LogWalk {
                     head.number() == number + 2 ? named(head.echo(data)) : List.of();
             damaged(segment, at, what, named, !named.isEmpty());
         } else if (directory != null && !head.echo(data).equals(directory)) {
-            throw new Damage("the batch's echo differs from the previous batch's directory");
+            throw new CorruptDataException(
+                    "the batch's echo differs from the previous batch's directory");
         }
     }
 
-    private void records(BatchHead batch, ByteBuffer data, Segment segment, int atBlock)
-            throws Damage {
+    private void records(BatchHeader batch, ByteBuffer data, Segment segment, int atBlock)
+            throws CorruptDataException {
         BatchDirectory.Cursor cursor = new BatchDirectory.Cursor(batch.directory(data));
-        int end = BatchHead.BYTES + batch.recordBytes();
-        int at = BatchHead.BYTES;
+        int end = BatchHeader.BYTES + batch.recordBytes();
+        int at = BatchHeader.BYTES;
         int entriesEnd = 0;
         for (int i = 0; i < batch.records(); i++) {
             ByteBuffer record = data.slice(at, end - at);
-            RecordHead head = RecordHead.read(record);
-            RecordHead listed = cursor.next();
+            RecordHeader head = RecordHeader.read(record);
+            RecordHeader listed = cursor.next();
             if (!head.equals(listed)) {
-                throw new Damage(
+                throw new CorruptDataException(
                         "record "
                                 + (i + 1)
                                 + " is "
@@ -285,12 +299,12 @@ final class LogWalk {
             reserve.entries(segment, atBlock + Blocks.needed(entriesEnd));
         }
         if (at != end || cursor.hasNext()) {
-            throw new Damage("the batch holds more records than its header counts");
+            throw new CorruptDataException("the batch holds more records than its header counts");
         }
     }
 
     private static StoredRecord stored(
-            RecordHead head, ByteBuffer record, BatchHead batch, Segment segment, long offset) {
+            RecordHeader head, ByteBuffer record, BatchHeader batch, Segment segment, long offset) {
         byte[] body = new byte[record.remaining()];
         record.get(body);
         return new StoredRecord(
@@ -312,7 +326,7 @@ final class LogWalk {
         while (bad < next - 1 && reader.state(bad) == Blocks.State.INTACT) {
             bad++;
         }
-        BatchFoot foot = foot(reader, from, next);
+        BatchFooter foot = foot(reader, from, next);
         ByteBuffer listed = foot == null ? null : foot.directory();
         boolean allNamed = foot != null && foot.number() == number + 1;
         if (next < reader.segment().blocks()) {
@@ -334,11 +348,11 @@ final class LogWalk {
                         "this block is corrupt, and its batch may have been acknowledged",
                         named,
                         allNamed && !named.isEmpty());
-        tell(found);
+        report(found);
     }
 
     /** Returns the trailer of the corrupt batch at {@code from}, or null if it is corrupt too. */
-    private static @Nullable BatchFoot foot(SegmentReader reader, int from, int next)
+    private static @Nullable BatchFooter foot(SegmentReader reader, int from, int next)
             throws IOException {
         for (int block = from; block < next; block++) {
             if (reader.state(block) == Blocks.State.INTACT) {
@@ -349,7 +363,7 @@ final class LogWalk {
         return null;
     }
 
-    private static @Nullable BatchFoot foot(SegmentReader reader, int from, int last, int next)
+    private static @Nullable BatchFooter foot(SegmentReader reader, int from, int last, int next)
             throws IOException {
         if (last >= next) {
             return null;
@@ -358,22 +372,22 @@ final class LogWalk {
         for (int block = from; block <= last; block++) {
             reader.dataTo(block, data);
         }
-        return BatchFoot.read(data.flip(), reader.segment().sequence());
+        return BatchFooter.read(data.flip(), reader.segment().sequence());
     }
 
     private static long numberOf(ByteBuffer data) {
         try {
-            return BatchHead.read(data).number();
-        } catch (Damage | BufferUnderflowException | IndexOutOfBoundsException e) {
+            return BatchHeader.read(data).number();
+        } catch (CorruptDataException | BufferUnderflowException | IndexOutOfBoundsException e) {
             return 0;
         }
     }
 
     private static @Nullable ByteBuffer echo(ByteBuffer data) {
         try {
-            ByteBuffer echo = BatchHead.read(data).echo(data);
+            ByteBuffer echo = BatchHeader.read(data).echo(data);
             return echo.hasRemaining() ? echo : null;
-        } catch (Damage | BufferUnderflowException | IndexOutOfBoundsException e) {
+        } catch (CorruptDataException | BufferUnderflowException | IndexOutOfBoundsException e) {
             return null;
         }
     }
@@ -385,13 +399,13 @@ final class LogWalk {
             while (cursor.hasNext()) {
                 named.add(lostRecord(cursor.next()));
             }
-        } catch (Damage | BufferUnderflowException e) {
+        } catch (CorruptDataException | BufferUnderflowException e) {
             return named; // a partial list
         }
         return named;
     }
 
-    private static LostRecord lostRecord(RecordHead head) {
+    private static LostRecord lostRecord(RecordHeader head) {
         return new LostRecord(head.kind().name(), head.group(), head.term(), head.index());
     }
 
@@ -415,10 +429,10 @@ final class LogWalk {
             String what,
             List<LostRecord> named,
             boolean allNamed) {
-        tell(new StoredDamage(code, file, offset, from, what, named, allNamed));
+        report(new StoredDamage(code, file, offset, from, what, named, allNamed));
     }
 
-    private void tell(StoredDamage found) {
+    private void report(StoredDamage found) {
         explained = true;
         visitor.damage(found);
     }
@@ -430,8 +444,8 @@ final class LogWalk {
     private int checksum(ByteBuffer record) {
         ByteBuffer bytes = record.duplicate().position(0);
         crc.reset();
-        crc.update(bytes.limit(RecordHead.CHECKSUM_AT));
-        crc.update(bytes.limit(record.limit()).position(RecordHead.KIND_AT));
+        crc.update(bytes.limit(RecordHeader.CHECKSUM_AT));
+        crc.update(bytes.limit(record.limit()).position(RecordHeader.KIND_AT));
         return (int) crc.getValue();
     }
 }

@@ -3,6 +3,9 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.storage.format.RecordKind;
+import dev.lockstep.raft.storage.format.ValueCodec;
+import dev.lockstep.raft.storage.index.RecordEncoder;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -43,7 +46,7 @@ public record StoredRecord(
         try {
             ByteBuffer bytes = body.asByteBuffer();
             skipToName(bytes);
-            return GroupId.of(Bodies.name(bytes));
+            return GroupId.of(ValueCodec.name(bytes));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             return null;
         }
@@ -51,7 +54,7 @@ public record StoredRecord(
 
     /** Returns whether this record removes a replica, invalidating its earlier records. */
     public boolean isRemoval() {
-        return kind.equals(RecordKind.LOST.name()) && term == RecordDraft.REMOVED;
+        return kind.equals(RecordKind.LOST.name()) && term == RecordEncoder.REMOVED;
     }
 
     /** Returns an entry's payload, or an empty payload for other records. */
@@ -67,13 +70,13 @@ public record StoredRecord(
             ByteBuffer bytes = body.asByteBuffer();
             return switch (RecordKind.valueOf(kind)) {
                 case REPLICA -> {
-                    String incarnation = "incarnation " + Bodies.uuid(bytes);
-                    yield incarnation + ", log starts after " + Bodies.position(bytes);
+                    String incarnation = "incarnation " + ValueCodec.uuid(bytes);
+                    yield incarnation + ", log starts after " + ValueCodec.position(bytes);
                 }
-                case FOUNDING -> Bodies.founding(bytes).toString();
+                case FOUNDING -> ValueCodec.founding(bytes).toString();
                 case HARD_STATE ->
                         "vote "
-                                + Bodies.vote(bytes)
+                                + ValueCodec.vote(bytes)
                                 + ", longest promise "
                                 + bytes.getLong()
                                 + " ns";
@@ -99,8 +102,8 @@ public record StoredRecord(
     }
 
     private static void skipToName(ByteBuffer bytes) {
-        Bodies.uuid(bytes);
-        Bodies.position(bytes);
+        ValueCodec.uuid(bytes);
+        ValueCodec.position(bytes);
         int terms = bytes.getInt();
         if (terms < 0 || terms > bytes.remaining() / (2 * Long.BYTES)) {
             throw new BufferUnderflowException();

@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * sync. As on Linux, a sync that fails forgets what it should have written: the next one succeeds
  * and writes none of it.
  */
-final class CrashDisk implements Disk {
-    static final int SECTOR_BYTES = 512;
+public final class CrashDisk implements Disk {
+    public static final int SECTOR_BYTES = 512;
 
     /** What survives of that which wasn't synced. */
-    interface Survival {
+    public interface Survival {
         /** One of 0 (what was synced) to {@code versions} (the last write). */
         int choose(int versions);
 
@@ -76,11 +76,11 @@ final class CrashDisk implements Disk {
     private long syncs;
     private @Nullable Meanwhile duringRead;
 
-    private Room room = Room.ENOUGH;
+    private Space room = Space.ENOUGH;
     private long fullAt = Long.MAX_VALUE;
 
     /** What there is room for. */
-    enum Room {
+    public enum Space {
         ENOUGH,
         /** What was written before can be written again; nothing grows, and no file is made. */
         FOR_NO_MORE,
@@ -88,7 +88,7 @@ final class CrashDisk implements Disk {
         NONE
     }
 
-    synchronized CrashDisk room(Room now) {
+    public synchronized CrashDisk room(Space now) {
         room = now;
         return this;
     }
@@ -99,16 +99,16 @@ final class CrashDisk implements Disk {
         return this;
     }
 
-    private Room room() {
-        return room == Room.ENOUGH && operations + 1 >= fullAt ? Room.FOR_NO_MORE : room;
+    private Space room() {
+        return room == Space.ENOUGH && operations + 1 >= fullAt ? Space.FOR_NO_MORE : room;
     }
 
     /** What somebody else does at that moment. */
-    interface Meanwhile {
+    public interface Meanwhile {
         void run() throws IOException;
     }
 
-    CrashDisk() {
+    public CrashDisk() {
         this(new TreeMap<>());
     }
 
@@ -118,17 +118,17 @@ final class CrashDisk implements Disk {
     }
 
     /** Changes (creations, writes, syncs, renames, deletions) so far. */
-    synchronized long operations() {
+    public synchronized long operations() {
         return operations;
     }
 
     /** Syncs of files, whether they failed or not. */
-    synchronized long syncs() {
+    public synchronized long syncs() {
         return syncs;
     }
 
     /** The power goes in the middle of the change with this number, counted from 1. */
-    synchronized CrashDisk crashAt(long operation) {
+    public synchronized CrashDisk crashAt(long operation) {
         crashAt = operation;
         return this;
     }
@@ -143,7 +143,7 @@ final class CrashDisk implements Disk {
     }
 
     /** The same disk, for the next process, with what isn't synced yet. */
-    synchronized CrashDisk afterKill() {
+    public synchronized CrashDisk afterKill() {
         crashed = false;
         killAt = Long.MAX_VALUE;
         locked = false;
@@ -151,18 +151,18 @@ final class CrashDisk implements Disk {
     }
 
     /** The change with this number fails, once. */
-    synchronized CrashDisk failAt(long operation) {
+    public synchronized CrashDisk failAt(long operation) {
         failAt = operation;
         return this;
     }
 
     /** Runs once, after the next read of a file has begun and before it sees a byte. */
-    synchronized void duringNextRead(Meanwhile meanwhile) {
+    public synchronized void duringNextRead(Meanwhile meanwhile) {
         duringRead = meanwhile;
     }
 
     /** What is found when the power is back. This disk stays as it is. */
-    synchronized CrashDisk afterCrash(Survival survival) {
+    public synchronized CrashDisk afterCrash(Survival survival) {
         TreeMap<String, Inode> names = new TreeMap<>(syncedFiles);
         for (DirectoryChange change : unsyncedChanges) {
             if (survival.choose(1) == 1) {
@@ -194,7 +194,7 @@ final class CrashDisk implements Disk {
     }
 
     /** A copy as of now, unlocked, as if all had been synced. */
-    synchronized CrashDisk copy() {
+    public synchronized CrashDisk copy() {
         TreeMap<String, Inode> copies = new TreeMap<>();
         files.forEach(
                 (name, inode) -> {
@@ -206,12 +206,12 @@ final class CrashDisk implements Disk {
         return new CrashDisk(copies);
     }
 
-    synchronized byte[] bytes(String name) {
+    public synchronized byte[] bytes(String name) {
         return files.get(name).bytes.clone();
     }
 
     /** Puts a file there, durably, behind the back of whoever uses the disk. */
-    synchronized CrashDisk put(String name, byte[] bytes) {
+    public synchronized CrashDisk put(String name, byte[] bytes) {
         Inode inode = new Inode();
         inode.bytes = bytes.clone();
         inode.synced = bytes.clone();
@@ -221,11 +221,11 @@ final class CrashDisk implements Disk {
     }
 
     /** Flips the bits of one byte. */
-    synchronized void flip(String name, int at) {
+    public synchronized void flip(String name, int at) {
         files.get(name).bytes[at] ^= -1;
     }
 
-    synchronized CrashDisk remove(String name) {
+    public synchronized CrashDisk remove(String name) {
         files.remove(name);
         syncedFiles.remove(name);
         return this;
@@ -250,7 +250,7 @@ final class CrashDisk implements Disk {
         if (files.containsKey(name)) {
             throw new FileAlreadyExistsException(name);
         }
-        if (room() != Room.ENOUGH) {
+        if (room() != Space.ENOUGH) {
             throw new DiskFullException("no room for " + name);
         }
         Inode inode = new Inode();
@@ -301,7 +301,7 @@ final class CrashDisk implements Disk {
     }
 
     private void change(DirectoryChange change) throws IOException {
-        if (room == Room.NONE) {
+        if (room == Space.NONE) {
             throw new DiskFullException("no room in the directory");
         }
         boolean survives = operations + 1 == crashAt;
@@ -374,7 +374,7 @@ final class CrashDisk implements Disk {
         public void write(ByteBuffer source, long position) throws IOException {
             synchronized (CrashDisk.this) {
                 IOException failure = null;
-                Room left = room();
+                Space left = room();
                 try {
                     step();
                 } catch (IOException e) {
@@ -386,7 +386,7 @@ final class CrashDisk implements Disk {
                 int at = (int) position;
                 int length = source.remaining();
                 boolean grows = at + length > inode.bytes.length;
-                if (failure == null && (left == Room.NONE || left != Room.ENOUGH && grows)) {
+                if (failure == null && (left == Space.NONE || left != Space.ENOUGH && grows)) {
                     failure = new DiskFullException("no room for " + length + " bytes in " + name);
                     int fits = grows ? Math.max(0, inode.bytes.length - at) : length / 2;
                     length = fits / SECTOR_BYTES * SECTOR_BYTES;

@@ -30,7 +30,7 @@ class CrashPointTest {
     @Test
     void atEveryPointAllThatWasAcknowledgedIsFoundAndNothingInvented() throws IOException {
         CrashDisk whole = new CrashDisk();
-        workload(whole, new Ledger());
+        workload(whole, new LogModel());
         long points = whole.operations();
         assertThat(whole.list()).as("the workload rolls").hasSizeGreaterThan(6);
         int runs = 0;
@@ -46,11 +46,11 @@ class CrashPointTest {
     @Test
     void crashWhileReopeningIsSurvivedToo() throws IOException {
         CrashDisk whole = new CrashDisk();
-        workload(whole, new Ledger());
+        workload(whole, new LogModel());
         int runs = 0;
         for (long point = 1; point <= whole.operations(); point++) {
             for (int second = 1; ; second++) {
-                Ledger ledger = new Ledger();
+                LogModel ledger = new LogModel();
                 Random random = new Random(SEED + point * 1000 + second);
                 CrashDisk disk =
                         crashed(point, ledger).afterCrash(CrashDisk.Survival.random(random));
@@ -105,7 +105,7 @@ class CrashPointTest {
     }
 
     private static void crashOnce(long point, int survival) throws IOException {
-        Ledger ledger = new Ledger();
+        LogModel ledger = new LogModel();
         CrashDisk disk = crashed(point, ledger);
         CrashDisk.Survival chosen =
                 switch (survival) {
@@ -120,7 +120,7 @@ class CrashPointTest {
         }
     }
 
-    private static CrashDisk crashed(long point, Ledger ledger) {
+    private static CrashDisk crashed(long point, LogModel ledger) {
         CrashDisk disk = new CrashDisk().crashAt(point);
         try {
             workload(disk, ledger);
@@ -131,7 +131,7 @@ class CrashPointTest {
     }
 
     /** Opens, checks, writes more, and finds that again. */
-    private static void goOn(CrashDisk disk, Ledger ledger) throws IOException {
+    private static void goOn(CrashDisk disk, LogModel ledger) throws IOException {
         LogStore store = Samples.open(disk, 99);
         ledger.checkReopened(store);
         ledger.make(store, GROUPS.get(0));
@@ -143,7 +143,7 @@ class CrashPointTest {
         last.close();
     }
 
-    private static void workload(CrashDisk disk, Ledger ledger) throws IOException {
+    private static void workload(CrashDisk disk, LogModel ledger) throws IOException {
         Random random = new Random(SEED);
         for (int boot = 0; boot < 2; boot++) {
             LogStore store = Samples.open(disk, boot);
@@ -183,9 +183,9 @@ class CrashPointTest {
     }
 
     /** A new term, a truncation where there is something to cut, and some entries. */
-    private static void write(LogStore store, Ledger ledger, GroupId group, int bytes, int count)
+    private static void write(LogStore store, LogModel ledger, GroupId group, int bytes, int count)
             throws IOException {
-        Ledger.State state = ledger.last(group);
+        LogModel.State state = ledger.last(group);
         long term = state.hardState().term() + 1;
         ReplicaId vote = term % 2 == 0 ? Samples.replica("n2", 2) : null;
         int size = state.entries().size();

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /** A disk that does what another does, but for what is overridden. */
-interface DelegatingDisk extends Disk {
+public interface DelegatingDisk extends Disk {
     Disk disk();
 
     @Override

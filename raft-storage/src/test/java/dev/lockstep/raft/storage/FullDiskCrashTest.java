@@ -28,7 +28,7 @@ class FullDiskCrashTest {
     @Test
     void atEveryPointAllThatWasAcknowledgedIsFoundAndNothingInvented() throws IOException {
         CrashDisk whole = new CrashDisk();
-        Ledger ledger = new Ledger();
+        LogModel ledger = new LogModel();
         workload(whole, ledger);
         ledger.checkReopened(Samples.open(whole.copy(), 5));
         int runs = 0;
@@ -42,7 +42,7 @@ class FullDiskCrashTest {
     }
 
     private static void crashOnce(long point, int survival) throws IOException {
-        Ledger ledger = new Ledger();
+        LogModel ledger = new LogModel();
         CrashDisk disk = new CrashDisk().crashAt(point);
         try {
             workload(disk, ledger);
@@ -65,7 +65,7 @@ class FullDiskCrashTest {
         }
     }
 
-    private static void workload(CrashDisk disk, Ledger ledger) throws IOException {
+    private static void workload(CrashDisk disk, LogModel ledger) throws IOException {
         Random random = new Random(SEED);
         LogStore store = Samples.open(disk, 1);
         ledger.checkReopened(store);
@@ -73,16 +73,16 @@ class FullDiskCrashTest {
             ledger.make(store, group);
         }
         write(store, ledger, random, 8);
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         int refused = write(store, ledger, random, 25);
         assertThat(refused).as("refused for want of a segment").isGreaterThan(5);
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.lookForRoom();
         store.lookForRoom();
         assertThat(write(store, ledger, random, 8)).as("there is room again").isZero();
-        disk.room(CrashDisk.Room.NONE);
+        disk.room(CrashDisk.Space.NONE);
         assertThat(write(store, ledger, random, 3)).as("nothing is synced").isEqualTo(3);
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.lookForRoom();
         store.lookForRoom();
         assertThat(write(store, ledger, random, 8)).isZero();
@@ -92,7 +92,7 @@ class FullDiskCrashTest {
     /**
      * @return how often there was no room
      */
-    private static int write(LogStore store, Ledger ledger, Random random, int times)
+    private static int write(LogStore store, LogModel ledger, Random random, int times)
             throws IOException {
         int refused = 0;
         for (int i = 0; i < times; i++) {
@@ -113,9 +113,9 @@ class FullDiskCrashTest {
     }
 
     /** A new term, a truncation where there is something to cut, and some entries. */
-    private static void write(LogStore store, Ledger ledger, GroupId group, int bytes, int count)
+    private static void write(LogStore store, LogModel ledger, GroupId group, int bytes, int count)
             throws IOException {
-        Ledger.State state = ledger.last(group);
+        LogModel.State state = ledger.last(group);
         long term = state.hardState().term() + 1;
         int size = state.entries().size();
         long cut = term % 3 == 0 && size > 2 ? size - 1 : 0;

@@ -37,7 +37,7 @@ class FullDiskOpeningTest {
         store.replica(GROUP);
         store.append(Samples.term(GROUP, 1));
         store.sync();
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         assertThatThrownBy(
                         () -> {
                             while (true) {
@@ -69,7 +69,7 @@ class FullDiskOpeningTest {
         LogStore store = Samples.open(disk, 5);
         assertThat(store.replica(GROUP).hardState())
                 .isEqualTo(new HardState(4, Samples.replica("n2", 2)));
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.lookForRoom();
         store.lookForRoom(); // finds what the look before has made
         assertThat(store.diskFull()).isNull();
@@ -86,7 +86,7 @@ class FullDiskOpeningTest {
     @Test
     void atWhicheverPointOfAnOpeningTheDiskIsFullTheHostStarts() throws IOException {
         fill();
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         for (long point = 1; ; point++) {
             CrashDisk filling = disk.copy().fullAt(point);
             boolean fits;
@@ -114,7 +114,7 @@ class FullDiskOpeningTest {
         fill();
         int crashes = 0;
         for (int point = 1; ; point++) {
-            CrashDisk crashing = disk.copy().room(CrashDisk.Room.FOR_NO_MORE).crashAt(point);
+            CrashDisk crashing = disk.copy().room(CrashDisk.Space.FOR_NO_MORE).crashAt(point);
             boolean started = false;
             try {
                 Samples.open(crashing, 2).close();
@@ -127,7 +127,7 @@ class FullDiskOpeningTest {
                         seed == 0
                                 ? CrashDisk.Survival.nothing()
                                 : CrashDisk.Survival.random(new Random(seed));
-                CrashDisk after = crashing.afterCrash(chosen).room(CrashDisk.Room.FOR_NO_MORE);
+                CrashDisk after = crashing.afterCrash(chosen).room(CrashDisk.Space.FOR_NO_MORE);
                 try (LogStore store = Samples.open(after, 3)) {
                     assertThat(store.replica(GROUP).beganAnew()).isNull();
                     assertThat(store.replica(GROUP).hardState().term()).isEqualTo(1);
@@ -163,12 +163,12 @@ class FullDiskOpeningTest {
     @Test
     void aHostIsNotStartedOnAReadOnlyDiskAndLosesNothingByTrying() throws IOException {
         fill();
-        disk.room(CrashDisk.Room.NONE);
+        disk.room(CrashDisk.Space.NONE);
         assertThatThrownBy(() -> Samples.open(disk, 2))
                 .isInstanceOfSatisfying(
                         StorageException.class,
                         e -> assertThat(e.fault().code()).isEqualTo(Fault.Code.DISK_FULL));
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         try (LogStore store = Samples.open(disk, 3)) {
             assertThat(store.replica(GROUP).lastIndex()).isPositive();
         }

@@ -11,6 +11,10 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.segment.SegmentFactory;
+import dev.lockstep.raft.storage.snapshot.SnapshotName;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -66,7 +70,7 @@ class FullDiskTest {
     @Test
     void termsAndVotesAreWrittenIntoTheReserveWhileEntriesAreRefused() throws IOException {
         LogStore store = opened();
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         fill(store);
         assertThat(store.diskFull()).isNotNull();
         assertThat(store.written(GROUP).lastIndex()).isEqualTo(last);
@@ -75,7 +79,7 @@ class FullDiskTest {
             store.append(vote(term));
             store.sync();
         }
-        LogStore again = Samples.open(disk.copy().room(CrashDisk.Room.ENOUGH), 2);
+        LogStore again = Samples.open(disk.copy().room(CrashDisk.Space.ENOUGH), 2);
         assertThat(again.replica(GROUP).hardState())
                 .isEqualTo(new HardState(1 + votes, Samples.replica("n2", 2)));
         assertThat(again.replica(GROUP).lastIndex()).isEqualTo(last);
@@ -90,7 +94,7 @@ class FullDiskTest {
                         .open(Samples.CLUSTER, Samples.NODE);
         large.replica(GROUP);
         large.append(Samples.term(GROUP, 1));
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         while (!isWrittenTo(FileNames.segment(2))) {
             append(large);
         }
@@ -98,7 +102,7 @@ class FullDiskTest {
         LogStore small = open(2);
         fill(small);
         small.close();
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         LogStore again = open(3);
         assertThat(again.replica(GROUP).beganAnew()).isNull();
         assertThat(Samples.log(again, GROUP)).hasSize((int) last);
@@ -108,7 +112,7 @@ class FullDiskTest {
     @Test
     void aSmallerSegmentThatIsReadyServesWhereThereIsNoSpaceForAnOrdinaryOne() throws IOException {
         opened().close();
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         LogStore store =
                 FileStorage.on(disk, new Random(2))
                         .withSegmentBytes(4 * Samples.SMALL_SEGMENT)
@@ -129,11 +133,11 @@ class FullDiskTest {
     @Test
     void whenThereIsSpaceTheSameStoreTakesEntriesAgain() throws IOException {
         LogStore store = opened();
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         fill(store);
         store.lookForRoom();
         assertThat(store.diskFull()).as("nothing has changed").isNotNull();
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.lookForRoom();
         store.lookForRoom(); // finds what the look before has made
         assertThat(store.diskFull()).isNull();
@@ -147,7 +151,7 @@ class FullDiskTest {
     @Test
     void aFullReserveRefusesAndLosesNothing() throws IOException {
         LogStore store = opened();
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         fill(store);
         long[] term = {1};
         assertThatThrownBy(
@@ -160,7 +164,7 @@ class FullDiskTest {
                         })
                 .isInstanceOf(DiskFullException.class);
         assertThat(store.written(GROUP).hardState().term()).isEqualTo(term[0]);
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.lookForRoom();
         store.append(vote(term[0] + 1));
         store.sync();
@@ -172,14 +176,14 @@ class FullDiskTest {
     void aBatchForWhichThereWasNoSpaceIsWrittenAgainAsItWas() throws IOException {
         LogStore store = opened();
         store.append(Samples.entries(GROUP, Samples.entry(1, 1, 3000)));
-        disk.room(CrashDisk.Room.NONE);
+        disk.room(CrashDisk.Space.NONE);
         for (int tries = 0; tries < 3; tries++) {
             assertThatThrownBy(store::sync).isInstanceOf(DiskFullException.class);
         }
         assertThat(store.diskFull()).isNotNull();
         CrashDisk torn = disk.afterCrash(CrashDisk.Survival.everything());
         assertThat(Samples.open(torn, 3).replica(GROUP).lastIndex()).as("cut").isZero();
-        disk.room(CrashDisk.Room.ENOUGH);
+        disk.room(CrashDisk.Space.ENOUGH);
         store.sync();
         assertThat(store.diskFull()).isNull();
         store.append(Samples.entries(GROUP, Samples.entry(1, 2, 10)));
@@ -201,7 +205,7 @@ class FullDiskTest {
                         .open(Samples.CLUSTER, Samples.NODE);
         last = again.replica(GROUP).lastIndex();
         fill(again);
-        assertThat(disk.list()).doesNotContain(SegmentMaker.ASIDE);
+        assertThat(disk.list()).doesNotContain(SegmentFactory.TEMP_NAME);
     }
 
     /** Has room for the names of files and for nothing in new ones. */
@@ -209,7 +213,7 @@ class FullDiskTest {
         @Override
         public Disk.File create(String name) throws IOException {
             Disk.File file = disk.create(name);
-            return name.equals(SegmentMaker.ASIDE) ? new Refusing(file) : file;
+            return name.equals(SegmentFactory.TEMP_NAME) ? new Refusing(file) : file;
         }
 
         private record Refusing(Disk.File file) implements DelegatingDisk.File {
@@ -226,7 +230,7 @@ class FullDiskTest {
         for (int i = 0; i < 60; i++) {
             append(store);
         }
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         fill(store);
         store.append(
                 new ReplicaWrite(
@@ -244,14 +248,14 @@ class FullDiskTest {
         append(store);
         append(store);
         Samples.snapshot(store, GROUP, new LogPosition(1, 1));
-        disk.room(CrashDisk.Room.FOR_NO_MORE);
+        disk.room(CrashDisk.Space.FOR_NO_MORE);
         assertThatThrownBy(() -> Samples.snapshot(store, GROUP, new LogPosition(1, 2)))
                 .isInstanceOf(DiskFullException.class);
         assertThat(store.snapshots().list(GROUP))
                 .singleElement()
                 .matches(id -> id.position().index() == 1);
-        assertThat(disk.list()).noneMatch(SnapshotName::isAside);
-        disk.room(CrashDisk.Room.ENOUGH);
+        assertThat(disk.list()).noneMatch(SnapshotName::isTemporary);
+        disk.room(CrashDisk.Space.ENOUGH);
         Samples.snapshot(store, GROUP, new LogPosition(1, 2));
         assertThat(store.snapshots().list(GROUP))
                 .singleElement()

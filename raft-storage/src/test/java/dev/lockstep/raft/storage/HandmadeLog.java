@@ -1,38 +1,49 @@
 package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.storage.format.BatchDirectory;
+import dev.lockstep.raft.storage.format.BatchHeader;
+import dev.lockstep.raft.storage.format.BatchLocation;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.CorruptDataException;
+import dev.lockstep.raft.storage.index.RecordEncoder;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.meta.IdentityFile;
+import dev.lockstep.raft.storage.segment.Segment;
+import dev.lockstep.raft.storage.segment.SegmentHeader;
+import dev.lockstep.raft.storage.wal.BatchBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;
 
 /** The directory of a host whose batches a test writes itself, right or wrong, and damages. */
-final class HandmadeLog {
-    static final int BLOCKS = Samples.SMALL_SEGMENT / Blocks.BYTES;
+public final class HandmadeLog {
+    public static final int BLOCKS = Samples.SMALL_SEGMENT / Blocks.BYTES;
 
     private final CrashDisk disk = new CrashDisk();
     private final UUID host = Samples.replica("n1", 77).incarnation();
     private Segment segment = Segment.missing(1, host);
     private ByteBuffer echo = ByteBuffer.allocate(0);
-    private BatchPlace last = BatchPlace.NONE;
+    private BatchLocation last = BatchLocation.NONE;
     private long number = 1;
     private int next = 1;
 
-    HandmadeLog() throws IOException {
+    public HandmadeLog() throws IOException {
         IdentityFile.write(disk, new HostIdentity(Samples.CLUSTER, Samples.NODE, host, 1, 5));
         segment(1);
     }
 
-    CrashDisk disk() {
+    public CrashDisk disk() {
         return disk;
     }
 
-    UUID host() {
+    public UUID host() {
         return host;
     }
 
     /** What comes now goes there. */
-    HandmadeLog segment(long sequence) throws IOException {
+    public HandmadeLog segment(long sequence) throws IOException {
         return segment(sequence, host);
     }
 
@@ -50,7 +61,7 @@ final class HandmadeLog {
     }
 
     /** The next batch says that it has this number. */
-    HandmadeLog number(long claimed) {
+    public HandmadeLog number(long claimed) {
         number = claimed;
         return this;
     }
@@ -58,9 +69,9 @@ final class HandmadeLog {
     /**
      * @return its first block
      */
-    int batch(RecordDraft... records) throws IOException, Damage {
+    public int batch(RecordEncoder... records) throws IOException, CorruptDataException {
         BatchBuffer buffer = new BatchBuffer(echo, next);
-        for (RecordDraft record : records) {
+        for (RecordEncoder record : records) {
             buffer.add(record);
         }
         ByteBuffer sealed = buffer.seal(segment, number, last);
@@ -69,10 +80,10 @@ final class HandmadeLog {
         sealed.get(bytes, next * Blocks.BYTES, sealed.remaining());
         disk.put(segment.name(), bytes);
         ByteBuffer data = data(bytes, next, count);
-        BatchHead head = BatchHead.read(data);
+        BatchHeader head = BatchHeader.read(data);
         boolean echoed = BatchDirectory.isEchoed(head.directoryBytes());
         echo = echoed ? head.directory(data) : ByteBuffer.allocate(0);
-        last = new BatchPlace(segment.sequence(), next);
+        last = new BatchLocation(segment.sequence(), next);
         number++;
         int first = next;
         next += count;
@@ -89,17 +100,17 @@ final class HandmadeLog {
     }
 
     /** The block behind the last batch. */
-    int next() {
+    public int next() {
         return next;
     }
 
     /** Nothing of what the block held is left, and it isn't blank. */
-    HandmadeLog rot(long sequence, int block) {
+    public HandmadeLog rot(long sequence, int block) {
         return fill(sequence, block, (byte) 0xff);
     }
 
     /** The block was never written. */
-    HandmadeLog blank(long sequence, int block) {
+    public HandmadeLog blank(long sequence, int block) {
         return fill(sequence, block, (byte) 0);
     }
 
@@ -111,9 +122,9 @@ final class HandmadeLog {
     }
 
     /** Changes a byte of a block's data of the present segment, under a right checksum. */
-    HandmadeLog change(int block, int dataAt) {
+    public HandmadeLog change(int block, int dataAt) {
         byte[] bytes = disk.bytes(segment.name());
-        bytes[block * Blocks.BYTES + Blocks.HEAD_BYTES + dataAt] ^= 1;
+        bytes[block * Blocks.BYTES + Blocks.HEADER_BYTES + dataAt] ^= 1;
         Blocks blocks = new Blocks(ByteBuffer.wrap(bytes));
         blocks.seal(
                 block,
@@ -126,7 +137,7 @@ final class HandmadeLog {
     }
 
     /** Puts a block with a right checksum and nothing in it behind the last batch. */
-    HandmadeLog emptyBlock(int following, boolean beginsBatch) {
+    public HandmadeLog emptyBlock(int following, boolean beginsBatch) {
         byte[] bytes = disk.bytes(segment.name());
         new Blocks(ByteBuffer.wrap(bytes))
                 .seal(next, segment.generation(), next, following, beginsBatch);

@@ -48,7 +48,7 @@ class KilledOnAFullDiskTest {
             assertThat(e).hasStackTraceContaining("the process is dead");
         }
         long before = acknowledged;
-        disk.afterKill().room(CrashDisk.Room.FOR_NO_MORE);
+        disk.afterKill().room(CrashDisk.Space.FOR_NO_MORE);
         try {
             live(disk, 1);
         } catch (DiskFullException e) {

@@ -11,6 +11,8 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.StoredDamage.LostRecord;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -62,13 +64,13 @@ class LogWalkTest {
         return true;
     }
 
-    private Heard walk(byte[] segment) throws IOException {
-        return Heard.of(disk.copy().put(FIRST, segment), host.incarnation());
+    private RecordingVisitor walk(byte[] segment) throws IOException {
+        return RecordingVisitor.of(disk.copy().put(FIRST, segment), host.incarnation());
     }
 
     @Test
     void everyRecordOfAWholeLogIsReported() throws IOException {
-        Heard heard = walk(whole);
+        RecordingVisitor heard = walk(whole);
         assertThat(heard.damages).isEmpty();
         assertThat(heard.unfinished).isEmpty();
         assertThat(heard.records.stream().map(StoredRecord::named).filter(Objects::nonNull))
@@ -90,7 +92,7 @@ class LogWalkTest {
         for (int block = 0; block < end; block++) {
             byte[] damaged = whole.clone();
             damaged[block * Blocks.BYTES + 100] ^= 1;
-            Heard heard = walk(damaged);
+            RecordingVisitor heard = walk(damaged);
             assertThat(heard.damages).as("block %d", block).hasSize(1);
             StoredDamage damage = heard.damages.get(0);
             assertThat(damage.file()).isEqualTo(FIRST);
@@ -124,7 +126,7 @@ class LogWalkTest {
         byte[] lost = whole.clone();
         int from = (int) (entry.offset() / Blocks.BYTES);
         Arrays.fill(lost, from * Blocks.BYTES, (from + 2) * Blocks.BYTES, (byte) 0);
-        Heard heard = walk(lost);
+        RecordingVisitor heard = walk(lost);
         assertThat(heard.damages).hasSize(1);
         assertThat(heard.damages.get(0).offset()).isEqualTo((long) from * Blocks.BYTES);
         assertThat(heard.damages.get(0).lost())
@@ -135,7 +137,7 @@ class LogWalkTest {
     void whatACrashLeftIsNoCorruption() throws IOException {
         byte[] torn = whole.clone();
         Arrays.fill(torn, (end - 1) * Blocks.BYTES, end * Blocks.BYTES, (byte) 0);
-        Heard heard = walk(torn);
+        RecordingVisitor heard = walk(torn);
         assertThat(heard.damages).isEmpty();
         assertThat(heard.unfinished).hasSize(1);
     }
@@ -148,11 +150,11 @@ class LogWalkTest {
             store.sync();
         }
         store.close();
-        Heard before = Heard.of(disk, host.incarnation());
+        RecordingVisitor before = RecordingVisitor.of(disk, host.incarnation());
         assertThat(before.damages).isEmpty();
         assertThat(before.records).anyMatch(record -> record.kind().equals("CHECKPOINT_END"));
         disk.delete(FileNames.segment(2));
-        Heard heard = Heard.of(disk, host.incarnation());
+        RecordingVisitor heard = RecordingVisitor.of(disk, host.incarnation());
         assertThat(heard.damages).hasSize(1);
         assertThat(heard.damages.get(0).file()).isEqualTo(FileNames.segment(2));
     }
@@ -161,7 +163,7 @@ class LogWalkTest {
     void aStrayFileWithTheNameOfAFarSegmentIsReportedOnce() throws IOException {
         String stray = FileNames.segment(0xffff_ffffL);
         disk.put(stray, new byte[3]);
-        Heard heard = Heard.of(disk, host.incarnation());
+        RecordingVisitor heard = RecordingVisitor.of(disk, host.incarnation());
         assertThat(heard.damages).extracting(StoredDamage::file).containsExactly(stray);
     }
 

@@ -10,6 +10,16 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.StoredDamage.LostRecord;
+import dev.lockstep.raft.storage.format.BatchHeader;
+import dev.lockstep.raft.storage.format.BatchLocation;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.CorruptDataException;
+import dev.lockstep.raft.storage.format.RecordHeader;
+import dev.lockstep.raft.storage.index.RecordEncoder;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.segment.Segment;
+import dev.lockstep.raft.storage.segment.SegmentHeader;
+import dev.lockstep.raft.storage.wal.BatchBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -24,7 +34,7 @@ class MisplacedBatchTest {
     private static final String FIRST = FileNames.segment(1);
 
     private final CrashDisk disk = new CrashDisk();
-    private Heard heard = new Heard();
+    private RecordingVisitor heard = new RecordingVisitor();
     private UUID host = new UUID(0, 0);
     private Segment segment = Segment.missing(1, host);
     private byte[] bytes = new byte[0];
@@ -61,21 +71,21 @@ class MisplacedBatchTest {
     }
 
     private void walk(Disk walked) throws IOException {
-        heard = Heard.of(walked, host);
+        heard = RecordingVisitor.of(walked, host);
         assertThat(heard.unfinished).isEmpty();
     }
 
-    private static RecordDraft draft(long index) {
-        return new RecordDraft().entry(GROUP.key(), entry(3, index, 20));
+    private static RecordEncoder draft(long index) {
+        return new RecordEncoder().entry(GROUP.key(), entry(3, index, 20));
     }
 
     /** Directory of a batch with just this entry. */
-    private static ByteBuffer directory(long index) throws Damage {
+    private static ByteBuffer directory(long index) throws CorruptDataException {
         BatchBuffer buffer = new BatchBuffer(ByteBuffer.allocate(0), 1);
         buffer.add(draft(index));
         ByteBuffer data =
-                dataOf(buffer.seal(Segment.missing(1, new UUID(0, 0)), 1, BatchPlace.NONE));
-        return BatchHead.read(data).directory(data);
+                dataOf(buffer.seal(Segment.missing(1, new UUID(0, 0)), 1, BatchLocation.NONE));
+        return BatchHeader.read(data).directory(data);
     }
 
     private static ByteBuffer dataOf(ByteBuffer blocks) {
@@ -92,7 +102,7 @@ class MisplacedBatchTest {
     private void walkWith(long number, ByteBuffer echo, Segment writtenFor) throws IOException {
         BatchBuffer buffer = new BatchBuffer(echo, end);
         buffer.add(draft(3));
-        ByteBuffer batch = buffer.seal(writtenFor, number, BatchPlace.NONE);
+        ByteBuffer batch = buffer.seal(writtenFor, number, BatchLocation.NONE);
         batch.get(bytes, end * Blocks.BYTES, batch.remaining());
         walk();
     }
@@ -112,7 +122,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aMissingBatchIsNamedByTheNextOnesEcho() throws IOException, Damage {
+    void aMissingBatchIsNamedByTheNextOnesEcho() throws IOException, CorruptDataException {
         walkWith(next + 1, directory(2), segment);
         StoredDamage damage = told();
         assertThat(damage.what()).startsWith("the batches from " + next + " on are missing");
@@ -122,7 +132,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void ofSeveralMissingBatchesTheEchoIsIncomplete() throws IOException, Damage {
+    void ofSeveralMissingBatchesTheEchoIsIncomplete() throws IOException, CorruptDataException {
         walkWith(next + 2, directory(2), segment);
         assertThat(told().lost()).isEmpty();
         assertThat(told().allNamed()).isFalse();
@@ -137,7 +147,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchThatComesAgainIsCorruption() throws IOException, Damage {
+    void aBatchThatComesAgainIsCorruption() throws IOException, CorruptDataException {
         walkWith(next - 1, directory(2), segment);
         assertThat(told().what())
                 .isEqualTo("batch " + (next - 1) + " cannot follow batch " + (next - 1));
@@ -145,7 +155,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchThatRepeatsAnotherDirectoryIsCorruption() throws IOException, Damage {
+    void aBatchThatRepeatsAnotherDirectoryIsCorruption() throws IOException, CorruptDataException {
         walkWith(next, directory(2), segment);
         assertThat(told().what())
                 .isEqualTo("the batch's echo differs from the previous batch's directory");
@@ -153,7 +163,7 @@ class MisplacedBatchTest {
     }
 
     @Test
-    void aBatchOfAnotherSegmentIsCorruption() throws IOException, Damage {
+    void aBatchOfAnotherSegmentIsCorruption() throws IOException, CorruptDataException {
         SegmentHeader header = segment.header();
         Segment other =
                 new Segment(
@@ -167,7 +177,7 @@ class MisplacedBatchTest {
     /** Changes a byte of the record of the last batch, which is entry 1, under right block sums. */
     private void changeRecord(int at) throws IOException {
         int block = (int) (heard.records.get(heard.records.size() - 1).offset() / Blocks.BYTES);
-        bytes[block * Blocks.BYTES + Blocks.HEAD_BYTES + BatchHead.BYTES + at] ^= 1;
+        bytes[block * Blocks.BYTES + Blocks.HEADER_BYTES + BatchHeader.BYTES + at] ^= 1;
         Blocks blocks = new Blocks(ByteBuffer.wrap(bytes));
         blocks.seal(block, segment.generation(), block, blocks.following(block), true);
         end = block;
@@ -176,7 +186,7 @@ class MisplacedBatchTest {
 
     @Test
     void aRecordThatChangedBeforeItsBlocksWereSealedIsLostByName() throws IOException {
-        changeRecord(RecordHead.BYTES + 20);
+        changeRecord(RecordHeader.BYTES + 20);
         StoredDamage damage = told();
         assertThat(damage.what()).startsWith("record 1 fails its checksum");
         assertThat(damage.lost()).containsExactly(new LostRecord("ENTRY", GROUP.key(), 3, 1));
@@ -186,7 +196,7 @@ class MisplacedBatchTest {
 
     @Test
     void aRecordThatIsNotTheListedOneIsCorruption() throws IOException {
-        changeRecord(RecordHead.BYTES - 1);
+        changeRecord(RecordHeader.BYTES - 1);
         assertThat(told().what()).startsWith("record 1 is ").contains(", but the directory lists ");
         assertThat(told().lost()).isEmpty();
         assertThat(isRead(1)).isFalse();

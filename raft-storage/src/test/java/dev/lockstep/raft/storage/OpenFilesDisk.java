@@ -11,23 +11,23 @@ import java.util.List;
  * @param openFiles names, in the order of their opening
  * @param refused what fails, now
  */
-record OpenFilesDisk(CrashDisk disk, List<String> openFiles, List<Refused> refused)
+public record OpenFilesDisk(CrashDisk disk, List<String> openFiles, List<Refused> refused)
         implements DelegatingDisk {
     /** A way to change the directory that fails with an exception. */
     record Refused(Change change, IOException why) {}
 
-    enum Change {
+    public enum Change {
         CREATE,
         RENAME,
         DELETE,
         WRITE
     }
 
-    OpenFilesDisk(CrashDisk disk) {
+    public OpenFilesDisk(CrashDisk disk) {
         this(disk, new ArrayList<>(), new ArrayList<>());
     }
 
-    void refuse(Change change, IOException why) {
+    public void refuse(Change change, IOException why) {
         refused.add(new Refused(change, why));
     }
 

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.format.CorruptDataException;
+import dev.lockstep.raft.storage.index.RecordEncoder;
+import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,12 +21,12 @@ class OpenFilesTest {
     private OpenFilesDisk disk;
 
     @BeforeEach
-    void writeOneSegmentAndMakeThreeMore() throws IOException, Damage {
+    void writeOneSegmentAndMakeThreeMore() throws IOException, CorruptDataException {
         log = new HandmadeLog();
         disk = new OpenFilesDisk(log.disk());
         log.batch(
-                new RecordDraft().replica(Samples.replicaLog(GROUP, 1)),
-                new RecordDraft().hardState(GROUP.key(), new HardState(1, null)));
+                new RecordEncoder().replica(Samples.replicaLog(GROUP, 1)),
+                new RecordEncoder().hardState(GROUP.key(), new HardState(1, null)));
         log.segment(2).segment(3).segment(4);
     }
 
@@ -50,7 +53,7 @@ class OpenFilesTest {
     void anInspectionLeavesNoFileOpen() throws IOException {
         log.rot(2, 0);
         log.segment(4, new UUID(1, 2));
-        Heard heard = Heard.of(disk, log.host());
+        RecordingVisitor heard = RecordingVisitor.of(disk, log.host());
         assertThat(heard.damages)
                 .extracting(StoredDamage::file)
                 .containsExactly(FileNames.segment(2), FileNames.segment(4));
@@ -59,7 +62,7 @@ class OpenFilesTest {
 
     @Test
     void anInspectionLeavesNoFileOpenWhereTheLastSegmentsWereNeverUsed() throws IOException {
-        assertThat(Heard.of(disk, log.host()).damages).isEmpty();
+        assertThat(RecordingVisitor.of(disk, log.host()).damages).isEmpty();
         assertThat(disk.openFiles()).isEmpty();
     }
 }

@@ -21,6 +21,12 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.meta.AtomicFile;
+import dev.lockstep.raft.storage.meta.IdentityFile;
+import dev.lockstep.raft.storage.segment.SegmentFactory;
+import dev.lockstep.raft.storage.snapshot.SnapshotName;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -336,7 +342,7 @@ class OpeningTest {
         disk.put(FileNames.IDENTITY, identity);
         byte[] segment = disk.bytes(FileNames.segment(1));
         byte[] block = Arrays.copyOf(segment, Blocks.BYTES);
-        byte[] later = with(block, Blocks.HEAD_BYTES + 8, 2, 8, 0);
+        byte[] later = with(block, Blocks.HEADER_BYTES + 8, 2, 8, 0);
         System.arraycopy(later, 0, segment, 0, later.length);
         disk.put(FileNames.segment(1), segment);
         assertRefused(Fault.Code.INCOMPATIBLE_VERSION, "version 2", this::open);
@@ -356,13 +362,13 @@ class OpeningTest {
 
     @Test
     void leftoversOfACrashAreRemoved() throws IOException {
-        disk.put(SegmentMaker.ASIDE, new byte[700])
-                .put(FileNames.IDENTITY + WholeFile.ASIDE, new byte[3]);
+        disk.put(SegmentFactory.TEMP_NAME, new byte[700])
+                .put(FileNames.IDENTITY + AtomicFile.TEMP_SUFFIX, new byte[3]);
         open().close();
         disk.put(SnapshotName.taken(Samples.GROUP), new byte[40])
                 .put(SnapshotName.fetched(Samples.GROUP), new byte[40])
-                .put(SegmentMaker.ASIDE, new byte[700])
-                .put(FileNames.IDENTITY + WholeFile.ASIDE, new byte[3]);
+                .put(SegmentFactory.TEMP_NAME, new byte[700])
+                .put(FileNames.IDENTITY + AtomicFile.TEMP_SUFFIX, new byte[3]);
         open().close();
         assertThat(disk.list())
                 .containsExactly("identity", FileNames.segment(1), FileNames.segment(2));

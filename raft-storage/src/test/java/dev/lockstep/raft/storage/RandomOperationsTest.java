@@ -31,7 +31,7 @@ class RandomOperationsTest {
     @MethodSource("seeds")
     void storeAndModelAgree(long seed) throws IOException {
         Random random = new Random(seed);
-        Ledger ledger = new Ledger();
+        LogModel ledger = new LogModel();
         CrashDisk disk = new CrashDisk();
         LogStore store = Samples.open(disk, seed);
         ledger.checkReopened(store);
@@ -58,7 +58,7 @@ class RandomOperationsTest {
         store.close();
     }
 
-    private static ReplicaWrite write(Random random, GroupId group, Ledger.State state) {
+    private static ReplicaWrite write(Random random, GroupId group, LogModel.State state) {
         HardState hardState = state.hardState();
         if (hardState.term() == 0 || random.nextInt(4) == 0) {
             hardState = hardState.withTerm(hardState.term() + 1 + random.nextInt(3));

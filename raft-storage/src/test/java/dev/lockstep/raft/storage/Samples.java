@@ -18,6 +18,9 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.ReplicaWrite;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.storage.index.EntryIndex;
+import dev.lockstep.raft.storage.index.LiveBytes;
+import dev.lockstep.raft.storage.index.ReplicaLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -26,45 +29,45 @@ import java.util.Random;
 import java.util.UUID;
 
 /** Short ways to say in tests what is written and read. */
-final class Samples {
-    static final ClusterId CLUSTER = new ClusterId("demo");
-    static final NodeId NODE = NodeId.of("n1");
-    static final GroupId GROUP = GroupId.of("counter");
-    static final int SMALL_SEGMENT = 16 << 10;
+public final class Samples {
+    public static final ClusterId CLUSTER = new ClusterId("demo");
+    public static final NodeId NODE = NodeId.of("n1");
+    public static final GroupId GROUP = GroupId.of("counter");
+    public static final int SMALL_SEGMENT = 16 << 10;
 
     private Samples() {}
 
-    static LogStore open(Disk disk, long seed) throws IOException {
+    public static LogStore open(Disk disk, long seed) throws IOException {
         return FileStorage.on(disk, new Random(seed))
                 .withSegmentBytes(SMALL_SEGMENT)
                 .open(CLUSTER, NODE);
     }
 
-    static Entry entry(long term, long index, int bytes) {
+    public static Entry entry(long term, long index, int bytes) {
         byte[] payload = new byte[bytes];
         new Random(term * 1_000_003 + index).nextBytes(payload);
         return new Entry(term, index, EntryKind.COMMAND, 1000 + index, Payload.wrap(payload));
     }
 
-    static ReplicaWrite term(GroupId group, long term) {
+    public static ReplicaWrite term(GroupId group, long term) {
         return new ReplicaWrite(group, null, new HardState(term, null), 0, List.of());
     }
 
-    static ReplicaWrite entries(GroupId group, Entry... entries) {
+    public static ReplicaWrite entries(GroupId group, Entry... entries) {
         return new ReplicaWrite(group, null, null, 0, Arrays.asList(entries));
     }
 
-    static ReplicaWrite truncation(GroupId group, long from, Entry... entries) {
+    public static ReplicaWrite truncation(GroupId group, long from, Entry... entries) {
         return new ReplicaWrite(group, null, null, from, Arrays.asList(entries));
     }
 
-    static ReplicaId replica(String node, long number) {
+    public static ReplicaId replica(String node, long number) {
         return new ReplicaId(
                 NodeId.of(node), new UUID(0x4000L + number, 0x8000_0000_0000_0000L + number));
     }
 
     /** A replica on this node that has no entry yet, as a writer knows it. */
-    static ReplicaLog replicaLog(GroupId group, long incarnation) {
+    public static ReplicaLog replicaLog(GroupId group, long incarnation) {
         return new ReplicaLog(
                 group,
                 replica(NODE.value(), incarnation),
@@ -75,7 +78,7 @@ final class Samples {
         return new HostIdentity(CLUSTER, NodeId.of("n2"), new UUID(5, 6), boot, -boot);
     }
 
-    static Founding founding(boolean complete) {
+    public static Founding founding(boolean complete) {
         Membership initial =
                 new Membership(
                         List.of(replica("n1", 1), replica("n2", 2), replica("n3", 3)),
@@ -85,7 +88,8 @@ final class Samples {
     }
 
     /** Publishes a snapshot with next to nothing in it, as the newest of the group. */
-    static void snapshot(LogStore store, GroupId group, LogPosition position) throws IOException {
+    public static void snapshot(LogStore store, GroupId group, LogPosition position)
+            throws IOException {
         if (store.snapshots().list(group).stream().anyMatch(id -> id.position().equals(position))) {
             return;
         }
@@ -104,7 +108,7 @@ final class Samples {
     }
 
     /** All pieces of a snapshot that was fetched. */
-    static SnapshotMeta proven(SnapshotStore store, GroupId group, SnapshotId id)
+    public static SnapshotMeta proven(SnapshotStore store, GroupId group, SnapshotId id)
             throws IOException {
         SnapshotMeta meta = null;
         while (meta == null) {
@@ -114,7 +118,7 @@ final class Samples {
     }
 
     /** Everything that a reader of the group's log can see. */
-    static List<Entry> log(LogStore store, GroupId group) throws IOException {
+    public static List<Entry> log(LogStore store, GroupId group) throws IOException {
         long last = store.replica(group).lastIndex();
         List<Entry> all = new ArrayList<>();
         while (all.size() < last) {

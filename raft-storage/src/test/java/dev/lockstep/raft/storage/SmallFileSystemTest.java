@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.io.DiskFullDetector;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -127,7 +128,7 @@ class SmallFileSystemTest {
                 out.write(new byte[4096]);
             }
         } catch (IOException e) {
-            assertThat(Room.named(file, e)).isInstanceOf(DiskFullException.class);
+            assertThat(DiskFullDetector.translate(file, e)).isInstanceOf(DiskFullException.class);
         }
     }
 }

@@ -17,6 +17,8 @@ import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.segment.RecyclingTest;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

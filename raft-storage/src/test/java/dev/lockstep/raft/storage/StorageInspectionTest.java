@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.io.FileNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage;
 
+import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -9,11 +10,11 @@ import java.nio.ByteBuffer;
  *
  * @param offset where it begins, or any byte of it
  */
-record UnreadableDisk(Disk disk, String file, long offset, int unitBytes)
+public record UnreadableDisk(Disk disk, String file, long offset, int unitBytes)
         implements DelegatingDisk {
-    static final int PAGE_BYTES = 4096;
+    public static final int PAGE_BYTES = 4096;
 
-    UnreadableDisk(Disk disk, String file, long offset) {
+    public UnreadableDisk(Disk disk, String file, long offset) {
         this(disk, file, offset, Blocks.BYTES);
     }
 

@@ -10,6 +10,14 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.format.BatchHeader;
+import dev.lockstep.raft.storage.format.BatchLocation;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.RecordHeader;
+import dev.lockstep.raft.storage.format.ValueCodec;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.meta.IdentityFile;
+import dev.lockstep.raft.storage.segment.SegmentHeader;
 import dev.lockstep.raft.testkit.fuzz.Fuzz;
 import dev.lockstep.raft.testkit.fuzz.MemoryDisk;
 import java.io.ByteArrayOutputStream;
@@ -108,7 +116,7 @@ public final class LogFuzz {
         Blocks blocks = new Blocks(ByteBuffer.allocate(BLOCKS * Blocks.BYTES));
         new SegmentHeader(1, 99, BLOCKS, HOST).putInto(blocks);
         ByteBuffer in = ByteBuffer.wrap(script);
-        BatchPlace previous = BatchPlace.NONE;
+        BatchLocation previous = BatchLocation.NONE;
         byte[] echo = new byte[0];
         int at = 1;
         for (long number = 1; in.hasRemaining(); number++) {
@@ -126,17 +134,17 @@ public final class LogFuzz {
             }
             byte[] own = Arrays.copyOf(directory.array(), directory.position());
             int filled =
-                    BatchHead.BYTES
+                    BatchHeader.BYTES
                             + records.size()
                             + echo.length
                             + own.length
-                            + BatchHead.FOOT_BYTES;
+                            + BatchHeader.FOOTER_BYTES;
             int needed = Blocks.needed(filled);
             if (at + needed > BLOCKS) {
                 break;
             }
-            BatchHead head =
-                    new BatchHead(
+            BatchHeader head =
+                    new BatchHeader(
                             needed,
                             1,
                             number,
@@ -146,7 +154,7 @@ public final class LogFuzz {
                             echo.length,
                             own.length);
             put(blocks, at, head, records.toByteArray(), echo, own);
-            previous = new BatchPlace(1, at);
+            previous = new BatchLocation(1, at);
             at += needed;
             echo = own;
         }
@@ -156,17 +164,17 @@ public final class LogFuzz {
     }
 
     private static void put(
-            Blocks blocks, int at, BatchHead head, byte[] records, byte[] echo, byte[] own) {
-        ByteBuffer front = ByteBuffer.allocate(BatchHead.BYTES);
+            Blocks blocks, int at, BatchHeader head, byte[] records, byte[] echo, byte[] own) {
+        ByteBuffer front = ByteBuffer.allocate(BatchHeader.BYTES);
         head.putTo(front);
         int base = at * Blocks.DATA_BYTES;
         blocks.put(base, front.flip());
-        blocks.put(base + BatchHead.BYTES, ByteBuffer.wrap(records));
+        blocks.put(base + BatchHeader.BYTES, ByteBuffer.wrap(records));
         ByteBuffer ending =
-                ByteBuffer.allocate(echo.length + own.length + BatchHead.FOOT_BYTES)
+                ByteBuffer.allocate(echo.length + own.length + BatchHeader.FOOTER_BYTES)
                         .put(echo)
                         .put(own);
-        head.putFootTo(ending);
+        head.putFooterTo(ending);
         blocks.put(base + head.blocks() * Blocks.DATA_BYTES - ending.capacity(), ending.flip());
         for (int i = 0; i < head.blocks(); i++) {
             blocks.seal(at + i, 99, at + i, head.blocks() - 1 - i, i == 0);
@@ -182,13 +190,13 @@ public final class LogFuzz {
         long index = in.get();
         byte[] body = new byte[Math.min(in.get() & 0xff, in.remaining())];
         in.get(body);
-        ByteBuffer record = ByteBuffer.allocate(RecordHead.BYTES + body.length);
+        ByteBuffer record = ByteBuffer.allocate(RecordHeader.BYTES + body.length);
         record.putInt(record.capacity()).putInt(0).put(kind);
         record.putLong(group).putLong(term).putLong(index).put(body);
         CRC32C crc = new CRC32C();
-        crc.update(record.array(), 0, RecordHead.CHECKSUM_AT);
-        crc.update(record.array(), RecordHead.KIND_AT, record.capacity() - RecordHead.KIND_AT);
-        record.putInt(RecordHead.CHECKSUM_AT, (int) crc.getValue());
+        crc.update(record.array(), 0, RecordHeader.CHECKSUM_AT);
+        crc.update(record.array(), RecordHeader.KIND_AT, record.capacity() - RecordHeader.KIND_AT);
+        record.putInt(RecordHeader.CHECKSUM_AT, (int) crc.getValue());
         to.writeBytes(record.array());
         directory.putLong(group).put(kind).putLong(term).putLong(index).putInt(1);
         directory.putInt(record.capacity()).putInt((int) crc.getValue());
@@ -198,14 +206,14 @@ public final class LogFuzz {
     public static List<byte[]> seeds() {
         ReplicaId self = new ReplicaId(NODE, new UUID(3, 4));
         ByteBuffer replica = ByteBuffer.allocate(100);
-        Bodies.putUuid(replica, self.incarnation());
+        ValueCodec.putUuid(replica, self.incarnation());
         replica.putLong(0).putLong(0).putInt(0).putLong(0);
-        Bodies.putName(replica, "a");
+        ValueCodec.putName(replica, "a");
         Founding founding = new Founding(new UUID(5, 6), Membership.ofVoters(List.of(self)), true);
         ByteBuffer founded = ByteBuffer.allocate(200);
-        Bodies.putFounding(founded, founding);
+        ValueCodec.putFounding(founded, founding);
         ByteBuffer vote = ByteBuffer.allocate(100);
-        Bodies.putVote(vote, self);
+        ValueCodec.putVote(vote, self);
         vote.putLong(0);
         byte[] entry = new byte[12];
         entry[0] = 1;

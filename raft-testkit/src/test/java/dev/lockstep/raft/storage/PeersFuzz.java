@@ -3,6 +3,8 @@ package dev.lockstep.raft.storage;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.storage.meta.PeerTable;
+import dev.lockstep.raft.storage.meta.PeersFile;
 import dev.lockstep.raft.testkit.fuzz.Fuzz;
 import dev.lockstep.raft.testkit.fuzz.MemoryDisk;
 import java.io.IOException;

@@ -1,0 +1,358 @@
+package dev.lockstep.raft.storage.index;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.storage.format.RecordLocation;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps one group's entries to their locations, with twelve bytes per entry and one position per
+ * term. The log writer thread modifies it and any thread may read it. The lock is never held during
+ * I/O.
+ */
+public final class EntryIndex {
+    private static final int FIRST_CAPACITY = 4;
+    private static final int MAX_KEPT_UNSYNCED = 16;
+
+    private final LiveBytes live;
+    private LogPosition base;
+    private long[] places = new long[FIRST_CAPACITY];
+    private int[] lengths = new int[FIRST_CAPACITY];
+    private int count;
+
+    /** The total record size of the retained entries. */
+    private long bytes;
+
+    private final List<LogPosition> terms = new ArrayList<>(1);
+
+    /** The newest entries, which are not yet durable. The objects are shared with the appender. */
+    private final ArrayList<Entry> unsynced = new ArrayList<>(0);
+
+    private int unsyncedPeak;
+
+    /**
+     * @param base the position before the first retained entry
+     * @param live updated whenever an entry is added, moved or dropped
+     */
+    public EntryIndex(LogPosition base, LiveBytes live) {
+        this.base = base;
+        this.live = live;
+    }
+
+    /**
+     * Creates an index from a checkpoint. Its entries count as lost until their records are found.
+     *
+     * @param terms the position of the first entry of each term
+     */
+    public EntryIndex(LogPosition base, List<LogPosition> terms, LogPosition last, LiveBytes live) {
+        this(base, live);
+        count = Math.toIntExact(last.index() - base.index());
+        places = new long[Math.max(FIRST_CAPACITY, count)];
+        lengths = new int[places.length];
+        for (int i = 0; i < count; i++) {
+            kept(i);
+        }
+        this.terms.addAll(terms);
+    }
+
+    /** Copies the locations of the entries that the other index also contains. */
+    synchronized void copyLocations(EntryIndex other) {
+        for (long index = base.index() + 1; index <= base.index() + count; index++) {
+            if (index > other.base().index() && other.holds(positionAt(index))) {
+                int at = (int) (index - other.base.index() - 1);
+                move((int) (index - base.index() - 1), other.places[at], other.lengths[at]);
+            }
+        }
+    }
+
+    /** Discards the index, so that its entries no longer pin segments. */
+    public synchronized void discard() {
+        for (int i = 0; i < count; i++) {
+            dropped(i);
+        }
+        count = 0;
+        terms.clear();
+        unsynced.clear();
+    }
+
+    /** Returns the positions of the entries whose data is lost. */
+    public synchronized List<LogPosition> lost() {
+        List<LogPosition> lost = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            if (places[i] == RecordLocation.LOST) {
+                lost.add(positionAt(base.index() + 1 + i));
+            }
+        }
+        return lost;
+    }
+
+    /** Returns whether the entry is retained but its data is lost. */
+    public synchronized boolean isLost(long index) {
+        long at = index - base.index() - 1;
+        return at >= 0 && at < count && places[(int) at] == RecordLocation.LOST;
+    }
+
+    public synchronized LogPosition base() {
+        return base;
+    }
+
+    /** Returns the number of retained entries. */
+    public synchronized int size() {
+        return count;
+    }
+
+    public synchronized long bytes() {
+        return bytes;
+    }
+
+    private void kept(int i) {
+        live.add(places[i], lengths[i]);
+        bytes += lengths[i];
+    }
+
+    private void dropped(int i) {
+        live.remove(places[i], lengths[i]);
+        bytes -= lengths[i];
+    }
+
+    /** Points a retained entry, which may be lost, at a copy. */
+    public synchronized void relocate(long index, long place, int length) {
+        move((int) (index - base.index() - 1), place, length);
+    }
+
+    /** Marks the data of a retained entry as lost. */
+    synchronized void markLost(long index) {
+        int i = (int) (index - base.index() - 1);
+        move(i, RecordLocation.LOST, lengths[i]);
+    }
+
+    private void move(int i, long place, int length) {
+        dropped(i);
+        places[i] = place;
+        lengths[i] = length;
+        kept(i);
+    }
+
+    /** Returns whether the position is the base or a retained entry. */
+    public synchronized boolean holds(LogPosition position) {
+        return position.equals(base) || contains(position.term(), position.index());
+    }
+
+    /** Returns whether an entry with this position is retained. */
+    public synchronized boolean contains(long term, long index) {
+        return index > base.index() && index <= base.index() + count && termAt(index) == term;
+    }
+
+    /** Drops the entries up to and including the position, which becomes the base. */
+    synchronized void moveBase(LogPosition position) {
+        int drop = (int) Math.min(position.index() - base.index(), count);
+        int dropUnsynced = Math.max(drop - (count - unsynced.size()), 0);
+        for (int i = 0; i < drop; i++) {
+            dropped(i);
+        }
+        unsynced.subList(0, dropUnsynced).clear();
+        count -= drop;
+        places = Arrays.copyOfRange(places, drop, drop + Math.max(count, FIRST_CAPACITY));
+        lengths = Arrays.copyOfRange(lengths, drop, drop + Math.max(count, FIRST_CAPACITY));
+        LogPosition first = count == 0 ? null : positionAt(position.index() + 1);
+        terms.removeIf(run -> run.index() <= position.index() + 1);
+        if (first != null) {
+            terms.add(0, first);
+        }
+        base = position;
+    }
+
+    private LogPosition positionAt(long index) {
+        return new LogPosition(termAt(index), index);
+    }
+
+    public synchronized LogPosition last() {
+        return count == 0 ? base : new LogPosition(lastTerm(), base.index() + count);
+    }
+
+    /** Returns the position of the first retained entry of each term. */
+    public synchronized List<LogPosition> terms() {
+        return List.copyOf(terms);
+    }
+
+    /** Returns the term of a retained entry or of the base. */
+    synchronized long termAt(long index) {
+        for (int run = terms.size() - 1; run >= 0; run--) {
+            if (terms.get(run).index() <= index) {
+                return terms.get(run).term();
+            }
+        }
+        return base.term();
+    }
+
+    /** Appends an entry that is already on disk. */
+    public synchronized void add(long term, long place, int length) {
+        if (count == places.length) {
+            places = Arrays.copyOf(places, count + (count >> 1) + 2);
+            lengths = Arrays.copyOf(lengths, places.length);
+        }
+        places[count] = place;
+        lengths[count] = length;
+        kept(count);
+        count++;
+        if (terms.isEmpty() || lastTerm() != term) {
+            terms.add(new LogPosition(term, base.index() + count));
+        }
+    }
+
+    /**
+     * Appends an entry, which is served from memory until {@link #synced}.
+     *
+     * @return whether it is the only unsynced entry
+     */
+    public synchronized boolean add(Entry entry, long place, int length) {
+        add(entry.term(), place, length);
+        assert entry.index() == base.index() + count
+                : "entry " + entry.position() + " was added at index " + (base.index() + count);
+        unsynced.add(entry);
+        unsyncedPeak = Math.max(unsyncedPeak, unsynced.size());
+        return unsynced.size() == 1;
+    }
+
+    /** Drops the entries at and after the index. */
+    synchronized void truncate(long from) {
+        int keep = (int) (from - base.index() - 1);
+        assert keep >= 0 && keep < count
+                : "cannot truncate at "
+                        + from
+                        + " with base "
+                        + base
+                        + " and "
+                        + count
+                        + " entries";
+        int firstUnsynced = count - unsynced.size();
+        unsynced.subList(
+                        Math.min(Math.max(keep - firstUnsynced, 0), unsynced.size()),
+                        unsynced.size())
+                .clear();
+        for (int i = keep; i < count; i++) {
+            dropped(i);
+        }
+        count = keep;
+        while (!terms.isEmpty() && terms.get(terms.size() - 1).index() >= from) {
+            terms.remove(terms.size() - 1);
+        }
+    }
+
+    /**
+     * Marks the entries located before {@code before} as durable.
+     *
+     * @return whether all entries are now durable
+     */
+    public synchronized boolean synced(long before) {
+        int first = count - unsynced.size();
+        int done = 0;
+        while (done < unsynced.size() && places[first + done] < before) {
+            done++;
+        }
+        unsynced.subList(0, done).clear();
+        if (!unsynced.isEmpty()) {
+            return false;
+        }
+        if (unsyncedPeak > MAX_KEPT_UNSYNCED) {
+            unsynced.trimToSize(); // release the memory of a burst
+            unsyncedPeak = 0;
+        }
+        return true;
+    }
+
+    /** Returns whether any entry is in a segment up to {@code last}. */
+    public synchronized boolean hasUpTo(long last) {
+        for (int i = 0; i < count; i++) {
+            if (isStoredUpTo(last, i)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the size of the entries in segments up to {@code last}. */
+    public synchronized long bytesUpTo(long last) {
+        long bytes = 0;
+        for (int i = 0; i < count; i++) {
+            bytes += isStoredUpTo(last, i) ? lengths[i] : 0;
+        }
+        return bytes;
+    }
+
+    /**
+     * Selects the first consecutive entries at or after {@code from} that are in segments up to
+     * {@code last} and are not lost. All of them are durable. Returns null if there are none.
+     */
+    public synchronized @Nullable EntrySelection selectUpTo(
+            long last, long from, int maxBytes, int maxCount) {
+        int first = (int) Math.max(0, from - base.index() - 1);
+        while (first < count && !isStoredUpTo(last, first)) {
+            first++;
+        }
+        if (first == count) {
+            return null;
+        }
+        int end = first;
+        int most = first + Math.min(count - first, maxCount);
+        for (long bytes = 0; end < most && isStoredUpTo(last, end); end++) {
+            bytes += lengths[end];
+            if (bytes > maxBytes && end > first) {
+                break;
+            }
+        }
+        return new EntrySelection(
+                base.index() + 1 + first,
+                Arrays.copyOfRange(places, first, end),
+                Arrays.copyOfRange(lengths, first, end),
+                List.of());
+    }
+
+    private boolean isStoredUpTo(long last, int i) {
+        return places[i] != RecordLocation.LOST && RecordLocation.segment(places[i]) <= last;
+    }
+
+    /**
+     * Selects the entries for a read that starts at {@code from}.
+     *
+     * @throws IllegalArgumentException if {@code from} is not retained
+     */
+    synchronized EntrySelection select(long from, int maxBytes) {
+        int first = (int) (from - base.index() - 1);
+        if (from <= base.index() || from > base.index() + count) {
+            throw new IllegalArgumentException(
+                    "index "
+                            + from
+                            + " is not in the log, which holds "
+                            + (base.index() + 1)
+                            + " to "
+                            + (base.index() + count));
+        }
+        int end = first;
+        for (long weight = 0; end < count; end++) {
+            weight += Entry.OVERHEAD_BYTES + lengths[end] - RecordEncoder.ENTRY_OVERHEAD_BYTES;
+            if (weight > maxBytes && end > first) {
+                break;
+            }
+        }
+        int firstUnsynced = count - unsynced.size();
+        int stored = Math.max(Math.min(end, firstUnsynced), first);
+        List<Entry> tail =
+                List.copyOf(
+                        unsynced.subList(
+                                Math.max(stored - firstUnsynced, 0),
+                                Math.max(end - firstUnsynced, 0)));
+        return new EntrySelection(
+                from,
+                Arrays.copyOfRange(places, first, stored),
+                Arrays.copyOfRange(lengths, first, stored),
+                tail);
+    }
+
+    private long lastTerm() {
+        return terms.get(terms.size() - 1).term();
+    }
+}

@@ -1,0 +1,64 @@
+package dev.lockstep.raft.storage.index;
+
+import dev.lockstep.raft.storage.format.RecordLocation;
+import dev.lockstep.raft.storage.io.FileNames;
+import java.util.TreeMap;
+
+/**
+ * Counts the live entry bytes in each segment. This gives the first needed segment and the cost of
+ * cleaning it without a scan of all groups. Used by recovery and then by the log writer thread.
+ */
+public final class LiveBytes {
+    private final TreeMap<Long, Live> bySegment = new TreeMap<>();
+
+    /** Caches the last updated segment, which is usually the next one too. */
+    private Live last = new Live(0);
+
+    private static final class Live {
+        private final long segment;
+        private long entries;
+        private long bytes;
+
+        Live(long segment) {
+            this.segment = segment;
+        }
+    }
+
+    void add(long place, int bytes) {
+        long segment = RecordLocation.segment(place);
+        if (last.segment != segment || last.entries == 0) {
+            last = bySegment.computeIfAbsent(segment, Live::new);
+        }
+        last.entries++;
+        last.bytes += bytes;
+    }
+
+    void remove(long place, int bytes) {
+        long segment = RecordLocation.segment(place);
+        if (last.segment != segment) {
+            last = bySegment.computeIfAbsent(segment, Live::new);
+        }
+        Live live = last;
+        assert live.entries > 0 : FileNames.segment(segment) + " has no entries";
+        live.entries--;
+        live.bytes -= bytes;
+        if (live.entries == 0) {
+            bySegment.remove(segment);
+        }
+    }
+
+    /** Returns the first segment with a live entry, or {@code none} if there is none. */
+    public long first(long none) {
+        Long first = bySegment.higherKey(RecordLocation.segment(RecordLocation.LOST));
+        return first == null ? none : first;
+    }
+
+    boolean anyIsLost() {
+        return bySegment.containsKey(RecordLocation.segment(RecordLocation.LOST));
+    }
+
+    public long in(long segment) {
+        Live live = bySegment.get(segment);
+        return live == null ? 0 : live.bytes;
+    }
+}

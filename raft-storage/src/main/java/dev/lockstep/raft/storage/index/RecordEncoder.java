@@ -1,0 +1,173 @@
+package dev.lockstep.raft.storage.index;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.HardState;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.storage.format.BatchDirectory;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.RecordHeader;
+import dev.lockstep.raft.storage.format.RecordKind;
+import dev.lockstep.raft.storage.format.ValueCodec;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/**
+ * A reusable encoder that holds one record at a time. It encodes the header and body; an entry's
+ * payload is copied only once, directly into the batch.
+ */
+public final class RecordEncoder implements BatchDirectory.Listed {
+    /** The size of an entry record without its payload. */
+    public static final int ENTRY_OVERHEAD_BYTES = RecordHeader.BYTES + 1 + Long.BYTES;
+
+    /** A flag in the term of CHECKPOINT_END: written by a recovery that found corruption. */
+    public static final long AFTER_DAMAGE = 1;
+
+    /** A flag in the term of CHECKPOINT_END: unknown groups may have been lost entirely. */
+    public static final long GROUPS_LOST = 2;
+
+    /** The term of a LOST record for a replica that was removed. */
+    public static final long REMOVED = 1;
+
+    /** An upper bound on a REPLICA record without its terms and reset reason. */
+    private static final int REPLICA_BYTES = 512;
+
+    private final CRC32C crc = new CRC32C();
+    private ByteBuffer bytes = ByteBuffer.allocate(1024);
+    private Payload payload = Payload.EMPTY;
+    private RecordKind kind = RecordKind.CHECKPOINT_END;
+    private long group;
+    private long term;
+    private long index;
+    private int checksum;
+
+    public RecordEncoder replica(ReplicaLog replica) {
+        LogPosition last = replica.index().last();
+        List<LogPosition> terms = replica.index().terms();
+        reserve(REPLICA_BYTES + ResetReason.MAX_BYTES + 2 * Long.BYTES * terms.size());
+        begin(RecordKind.REPLICA, replica.key(), last.term(), last.index());
+        ValueCodec.putUuid(bytes, replica.id().incarnation());
+        ValueCodec.putPosition(bytes, replica.index().base());
+        bytes.putInt(terms.size());
+        for (LogPosition first : terms) {
+            ValueCodec.putPosition(bytes, first);
+        }
+        bytes.putLong(replica.lastTimestampMillis());
+        ValueCodec.putName(bytes, replica.group().name());
+        ResetReason.put(bytes, replica.resetReason());
+        return finish(Payload.EMPTY);
+    }
+
+    public RecordEncoder founding(long key, Founding founding) {
+        reserve(RecordHeader.BYTES + ValueCodec.foundingBytes(founding));
+        begin(RecordKind.FOUNDING, key, 0, 0);
+        ValueCodec.putFounding(bytes, founding);
+        return finish(Payload.EMPTY);
+    }
+
+    public RecordEncoder hardState(long key, HardState hardState) {
+        begin(RecordKind.HARD_STATE, key, hardState.term(), 0);
+        ValueCodec.putVote(bytes, hardState.vote());
+        bytes.putLong(hardState.longestPromiseNanos());
+        return finish(Payload.EMPTY);
+    }
+
+    public RecordEncoder truncation(long key, long from) {
+        begin(RecordKind.TRUNCATE, key, 0, from);
+        return finish(Payload.EMPTY);
+    }
+
+    public RecordEncoder entry(long key, Entry entry) {
+        begin(RecordKind.ENTRY, key, entry.term(), entry.index());
+        bytes.put(entry.kind().code()).putLong(entry.timestampMillis());
+        return finish(entry.payload());
+    }
+
+    public RecordEncoder base(long key, LogPosition base) {
+        begin(RecordKind.BASE, key, base.term(), base.index());
+        return finish(Payload.EMPTY);
+    }
+
+    /** Encodes that only a group's key is left. */
+    public RecordEncoder lost(long key, long keptUpTo) {
+        begin(RecordKind.LOST, key, 0, keptUpTo);
+        return finish(Payload.EMPTY);
+    }
+
+    /** Encodes a tombstone, which invalidates all earlier records of the group. */
+    public RecordEncoder removed(long key) {
+        begin(RecordKind.LOST, key, REMOVED, 0);
+        return finish(Payload.EMPTY);
+    }
+
+    public RecordEncoder checkpointEnd(int replicas, long flags) {
+        begin(RecordKind.CHECKPOINT_END, 0, flags, replicas);
+        return finish(Payload.EMPTY);
+    }
+
+    @Override
+    public int length() {
+        return bytes.limit() + payload.size();
+    }
+
+    @Override
+    public int checksum() {
+        return checksum;
+    }
+
+    @Override
+    public RecordKind kind() {
+        return kind;
+    }
+
+    @Override
+    public long group() {
+        return group;
+    }
+
+    @Override
+    public long term() {
+        return term;
+    }
+
+    @Override
+    public long index() {
+        return index;
+    }
+
+    public void writeTo(Blocks target, int dataAt) {
+        bytes.position(0);
+        target.put(dataAt, bytes);
+        target.put(dataAt + bytes.limit(), payload);
+    }
+
+    private void begin(RecordKind newKind, long newGroup, long newTerm, long newIndex) {
+        kind = newKind;
+        group = newGroup;
+        term = newTerm;
+        index = newIndex;
+        bytes.clear().position(RecordHeader.KIND_AT);
+        bytes.put(newKind.code()).putLong(newGroup).putLong(newTerm).putLong(newIndex);
+    }
+
+    private RecordEncoder finish(Payload newPayload) {
+        payload = newPayload;
+        bytes.flip();
+        bytes.putInt(0, length());
+        crc.reset();
+        crc.update(bytes.array(), 0, RecordHeader.CHECKSUM_AT);
+        crc.update(bytes.array(), RecordHeader.KIND_AT, bytes.limit() - RecordHeader.KIND_AT);
+        payload.addTo(crc);
+        checksum = (int) crc.getValue();
+        bytes.putInt(RecordHeader.CHECKSUM_AT, checksum);
+        return this;
+    }
+
+    private void reserve(int size) {
+        if (bytes.capacity() < size) {
+            bytes = ByteBuffer.allocate(size);
+        }
+    }
+}

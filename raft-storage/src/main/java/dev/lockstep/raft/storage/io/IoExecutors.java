@@ -1,0 +1,46 @@
+package dev.lockstep.raft.storage.io;
+
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.function.Predicate;
+
+/**
+ * The executors for I/O that does not have to run on the log writer thread.
+ *
+ * @param preparing preallocates segments, reads ahead and writes the peers file
+ * @param writing writes a batch while the next is filled; if it returns false, the log writer
+ *     thread writes the batch after filling the next
+ * @param minHandoffBytes the smallest batch that is worth handing to another thread
+ */
+public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int minHandoffBytes) {
+    /** Real threads, shared by all logs. Pooled writers exit after a minute of idleness. */
+    public static final IoExecutors THREADS =
+            new IoExecutors(IoExecutors::startThread, IoExecutors::writeInThread, 128 << 10);
+
+    private static final Executor WRITERS =
+            Executors.newCachedThreadPool(work -> thread(work, "lockstep-wal-write"));
+
+    /** Returns executors that write batches on the calling thread, in a deterministic order. */
+    public static IoExecutors none(Executor preparing) {
+        return new IoExecutors(preparing, work -> false, 0);
+    }
+
+    private static void startThread(Runnable work) {
+        thread(work, "lockstep-wal-prepare").start();
+    }
+
+    private static boolean writeInThread(Runnable work) {
+        try {
+            WRITERS.execute(work);
+            return true;
+        } catch (OutOfMemoryError e) {
+            return false; // no thread could be started
+        }
+    }
+
+    private static Thread thread(Runnable work, String name) {
+        Thread thread = new Thread(work, name);
+        thread.setDaemon(true);
+        return thread;
+    }
+}

@@ -1,0 +1,102 @@
+package dev.lockstep.raft.storage.snapshot;
+
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.storage.Disk;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Stops a snapshot that does not fit from using the space for the log's next two segments.
+ * Otherwise it would repeatedly fill the disk, be deleted and be retried, starving the log. A
+ * snapshot that fits may use all free space, because it lets the log shrink.
+ */
+public final class SnapshotSpaceGuard {
+    private static final int KEPT_SEGMENTS = 2;
+
+    /** Free space is checked each time a snapshot grows by one part in this many of a segment. */
+    private static final int CHECKS_PER_SEGMENT = 16;
+
+    private final Disk disk;
+    private final long segmentBytes;
+    private final long checkIntervalBytes;
+    private final BooleanSupplier logIsFull;
+
+    /**
+     * @param logIsFull whether the log is at its limit; called from any thread
+     */
+    public SnapshotSpaceGuard(Disk disk, long segmentBytes, BooleanSupplier logIsFull) {
+        this.disk = disk;
+        this.segmentBytes = segmentBytes;
+        this.checkIntervalBytes = segmentBytes / CHECKS_PER_SEGMENT;
+        this.logIsFull = logIsFull;
+    }
+
+    /**
+     * @param left the bytes still to write
+     * @throws DiskFullException if they do not fit
+     */
+    void checkFor(String snapshot, long left) throws IOException {
+        check(snapshot, left, 0);
+    }
+
+    /**
+     * Repeats the check if adding {@code part} to a file of {@code bytes} crosses a check interval.
+     *
+     * @param left the bytes still to write
+     */
+    void checkAgain(String snapshot, long bytes, int part, long left) throws IOException {
+        if (bytes / checkIntervalBytes != (bytes + part) / checkIntervalBytes) {
+            checkFor(snapshot, left);
+        }
+    }
+
+    /**
+     * Wraps the output of a snapshot of unknown size with periodic checks.
+     *
+     * @param lastBytes the previous snapshot's size, used as an estimate, or 0 if there is none
+     */
+    OutputStream watch(String snapshot, long lastBytes, OutputStream out) throws IOException {
+        boolean fits = lastBytes > 0 && lastBytes <= disk.usableBytes();
+        return new OutputStream() {
+            private long unchecked;
+
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int from, int count) throws IOException {
+                unchecked += count;
+                if (unchecked > checkIntervalBytes) {
+                    unchecked = 0;
+                    check(snapshot, count, fits ? 0 : neededByLog());
+                }
+                out.write(bytes, from, count);
+            }
+        };
+    }
+
+    /** Reserves nothing if a segment does not fit anyway or the log is at its limit. */
+    private long neededByLog() throws IOException {
+        boolean needsSome = disk.usableBytes() >= segmentBytes && !logIsFull.getAsBoolean();
+        return needsSome ? KEPT_SEGMENTS * segmentBytes : 0;
+    }
+
+    private void check(String snapshot, long left, long kept) throws IOException {
+        long usable = disk.usableBytes();
+        if (usable - kept < left) {
+            throw new DiskFullException(
+                    snapshot
+                            + " in "
+                            + disk
+                            + " needs "
+                            + left
+                            + " more bytes, but the disk has "
+                            + usable
+                            + " free"
+                            + (kept == 0 ? "" : ", of which the log needs " + kept));
+        }
+    }
+}

@@ -1,0 +1,229 @@
+package dev.lockstep.raft.storage.wal;
+
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.format.StorageErrors;
+import dev.lockstep.raft.storage.format.Uuids;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.IdentityFile;
+import dev.lockstep.raft.storage.meta.PeerBootStore;
+import dev.lockstep.raft.storage.meta.PeerTable;
+import dev.lockstep.raft.storage.meta.PeersFile;
+import dev.lockstep.raft.storage.recovery.Recovery;
+import dev.lockstep.raft.storage.segment.Segment;
+import dev.lockstep.raft.storage.segment.SegmentFactory;
+import dev.lockstep.raft.storage.segment.SegmentPreallocator;
+import dev.lockstep.raft.storage.segment.SpareFiles;
+import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens a data directory. Everything is read and validated before anything is written.
+ *
+ * <p>A new directory gets an identity with boot 0, then its first segment, then boot 1. An identity
+ * without segments therefore means an interrupted first open at boot 0, and a lost log at any later
+ * boot.
+ */
+public final class LogOpener {
+    private final Disk disk;
+    private final RandomGenerator random;
+    private final IoExecutors executors;
+    private final int segmentBlocks;
+    private final LogSizeLimit bound;
+
+    /** Whether the end of the log was removed on purpose. */
+    private final boolean cut;
+
+    private final List<Segment> segments = new ArrayList<>();
+    private @Nullable SegmentPreallocator preallocator;
+
+    public LogOpener(
+            Disk disk,
+            RandomGenerator random,
+            IoExecutors executors,
+            LogSizeLimit bound,
+            boolean cut) {
+        this.disk = disk;
+        this.random = random;
+        this.executors = executors;
+        this.segmentBlocks = Math.toIntExact(bound.segmentBytes() / Blocks.BYTES);
+        this.bound = bound;
+        this.cut = cut;
+    }
+
+    public LogStore open(ClusterId cluster, NodeId node) throws IOException {
+        Closeable lock = disk.lock();
+        try {
+            return open(lock, cluster, node);
+        } catch (IOException | RuntimeException | Error e) {
+            // Background work must end before the lock is released.
+            if (preallocator != null) {
+                close(preallocator, e);
+            }
+            segments.forEach(segment -> close(segment.file(), e));
+            close(lock, e);
+            throw e;
+        }
+    }
+
+    private static void close(Closeable part, Throwable why) {
+        try {
+            part.close();
+        } catch (IOException | RuntimeException e) {
+            why.addSuppressed(e);
+        }
+    }
+
+    private LogStore open(Closeable lock, ClusterId cluster, NodeId node) throws IOException {
+        List<String> files = disk.list();
+        List<String> names = files.stream().filter(FileNames::isSegment).toList();
+        HostIdentity identity = IdentityFile.read(disk);
+        boolean isNew = identity == null;
+        if (identity == null) {
+            if (!names.isEmpty()) {
+                throw StorageErrors.gap(
+                        disk, FileNames.IDENTITY, "it is missing, but " + names.get(0) + " exists");
+            }
+            identity = new HostIdentity(cluster, node, Uuids.draw(random), 0, 0);
+        }
+        checkOwner(identity, cluster, node);
+        checkLogIsThere(names, identity);
+        openSegments(names, identity.incarnation());
+        Recovery recovery =
+                segments.isEmpty()
+                        ? null
+                        : new Recovery(disk, node, segments, executors.preparing());
+        if (recovery != null && !cut && recovery.isLastSegmentMissing()) {
+            long last = segments.get(segments.size() - 1).sequence();
+            segments.add(Segment.missing(last + 1, identity.incarnation()));
+            recovery = new Recovery(disk, node, segments, executors.preparing());
+        }
+        if (identity.boot() == 0 && recovery != null && recovery.nextBatchNumber() > 1) {
+            throw StorageErrors.corrupt(
+                    disk,
+                    FileNames.IDENTITY,
+                    0,
+                    "it is older than the log, which already holds data");
+        }
+        PeerTable peers = PeersFile.find(disk, cluster);
+        // Validation is complete. A killed process may have left unsynced directory entries for
+        // files that the log is about to rely on. This sync needs no space, so an error means a
+        // failing disk.
+        disk.syncDirectory();
+        if (files.contains(SegmentFactory.TEMP_NAME)) {
+            disk.delete(SegmentFactory.TEMP_NAME);
+        }
+        SnapshotFiles.removeUnfinished(disk);
+        PeersFile.removeLeftovers(disk);
+        if (peers == null) {
+            PeersFile.quarantine(disk);
+            peers = PeerTable.EMPTY;
+        }
+        if (isNew) {
+            IdentityFile.write(disk, identity);
+        }
+        SegmentFactory factory = new SegmentFactory(disk, identity.incarnation());
+        SpareFiles spares = new SpareFiles(disk, segmentBlocks);
+        spares.recover();
+        SegmentPreallocator made =
+                new SegmentPreallocator(
+                        factory, spares, segmentBlocks, random, executors.preparing());
+        preallocator = made;
+        if (recovery == null) {
+            segments.add(made.take(1, segmentBlocks));
+            recovery = new Recovery(disk, node, segments, executors.preparing());
+        }
+        recovery.makeDurable();
+        SnapshotFiles.deleteAll(disk, recovery.replicas().definitelyRemoved());
+        HostIdentity boot = identity.next(random.nextLong());
+        IdentityFile.write(disk, boot);
+        return start(
+                lock, boot, recovery, made, new PeerBootStore(disk, peers, executors.preparing()));
+    }
+
+    private LogStore start(
+            Closeable lock,
+            HostIdentity boot,
+            Recovery recovery,
+            SegmentPreallocator preallocator,
+            PeerBootStore peers)
+            throws IOException {
+        for (Segment segment : recovery.superfluous()) {
+            segment.file().close();
+        }
+        Segment prepared = recovery.prepared();
+        if (prepared != null) {
+            preallocator.offer(prepared);
+        } else {
+            preallocator.prepare(recovery.current().sequence() + 1);
+        }
+        if (recovery.needsNewSegment()) {
+            recovery.resetReplicas(random);
+        }
+        SharedLog log =
+                new SharedLog(
+                        disk, lock, boot, recovery, preallocator, bound, random, peers, executors);
+        if (recovery.needsNewSegment()) {
+            log.beginSegment();
+        }
+        return log;
+    }
+
+    /** Opens all segments. Recovery determines whether any before the first were freed or lost. */
+    private void openSegments(List<String> names, UUID host) throws IOException {
+        long next = names.isEmpty() ? 0 : FileNames.sequenceOf(names.get(0));
+        for (String name : names) {
+            long sequence = FileNames.sequenceOf(name);
+            if (!Segment.mayFollow(next, sequence)) {
+                throw StorageErrors.stray(disk, name, FileNames.segment(Math.max(next, 1)));
+            }
+            for (; next < sequence; next++) {
+                segments.add(Segment.missing(next, host));
+            }
+            segments.add(Segment.open(disk, sequence, host));
+            next++;
+        }
+    }
+
+    private void checkOwner(HostIdentity identity, ClusterId cluster, NodeId node)
+            throws StorageException {
+        if (!identity.cluster().equals(cluster) || !identity.node().equals(node)) {
+            throw new StorageException(
+                    new Fault(
+                            Fault.Code.WRONG_DIRECTORY,
+                            disk
+                                    + " belongs to node '"
+                                    + identity.node()
+                                    + "' of cluster '"
+                                    + identity.cluster()
+                                    + "', and was opened as node '"
+                                    + node
+                                    + "' of cluster '"
+                                    + cluster
+                                    + "'. Nothing was changed. Give this host its own directory."));
+        }
+    }
+
+    private void checkLogIsThere(List<String> names, HostIdentity identity)
+            throws StorageException {
+        if (names.isEmpty() && identity.boot() > 0) {
+            throw StorageErrors.gap(
+                    disk,
+                    FileNames.segment(1),
+                    "it is missing, although the host has started " + identity.boot() + " times");
+        }
+    }
+}

@@ -1,0 +1,296 @@
+package dev.lockstep.raft.storage.wal;
+
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.WrittenLog;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.spi.SnapshotStore;
+import dev.lockstep.raft.spi.StoredReplica;
+import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.index.CorruptSegments;
+import dev.lockstep.raft.storage.index.EntryIndex;
+import dev.lockstep.raft.storage.index.EntryReader;
+import dev.lockstep.raft.storage.index.RecordEncoder;
+import dev.lockstep.raft.storage.index.ReplicaLog;
+import dev.lockstep.raft.storage.index.Replicas;
+import dev.lockstep.raft.storage.index.WriteValidator;
+import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.PeerBootStore;
+import dev.lockstep.raft.storage.recovery.Recovery;
+import dev.lockstep.raft.storage.segment.SegmentPreallocator;
+import dev.lockstep.raft.storage.segment.Segments;
+import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
+import dev.lockstep.raft.storage.snapshot.SnapshotSpaceGuard;
+import java.io.Closeable;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedSet;
+import java.util.UUID;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The open write-ahead log of all groups of a host. After the first failed write or sync, every
+ * later read and write fails with that cause.
+ */
+public final class SharedLog implements LogStore {
+
+    /** Above this size, a second batch costs less than leaving the CPU idle during the first. */
+    private static final long BYTES_PER_SYNC = 1 << 20;
+
+    private final Closeable lock;
+    private final HostIdentity identity;
+    private final Replicas replicas;
+    private final Segments segments;
+    private final SegmentPreallocator preallocator;
+    private final PeerBootStore peers;
+    private final WalWriter writer;
+    private final EntryReader reader;
+    private final SnapshotFiles snapshots;
+    private final FailStopGuard guard;
+    private final SpaceReclaimer reclaimer;
+    private final ReplicaAppender appender;
+    private final ReplicaLifecycle lifecycle;
+
+    SharedLog(
+            Disk disk,
+            Closeable lock,
+            HostIdentity identity,
+            Recovery recovery,
+            SegmentPreallocator preallocator,
+            LogSizeLimit bound,
+            RandomGenerator random,
+            PeerBootStore peers,
+            IoExecutors executors)
+            throws IOException {
+        this.guard = new FailStopGuard(disk);
+        this.lock = lock;
+        this.identity = identity;
+        this.replicas = recovery.replicas();
+        this.segments = new Segments(recovery.used());
+        this.preallocator = preallocator;
+        this.peers = peers;
+        this.writer = new WalWriter(recovery, segments, preallocator, executors);
+        this.snapshots =
+                new SnapshotFiles(
+                        disk,
+                        new SnapshotSpaceGuard(
+                                disk, bound.segmentBytes(), () -> bound.isFull(segments.bytes())));
+        this.reader = new EntryReader(disk, segments);
+        CorruptSegments damaged = recovery.damaged();
+        damaged.found().forEach(segments::markCorrupt);
+        Cleaner cleaner = new Cleaner(replicas, segments, writer, reader, bound, damaged);
+        this.reclaimer =
+                new SpaceReclaimer(
+                        disk, replicas, segments, preallocator, writer, cleaner, bound, damaged);
+        this.appender = new ReplicaAppender(writer, reclaimer);
+        this.lifecycle =
+                new ReplicaLifecycle(
+                        disk, identity, random, replicas, snapshots, writer, appender, reclaimer,
+                        guard);
+    }
+
+    /** Makes the recovered state and replica resets durable in a new segment, after corruption. */
+    void beginSegment() throws IOException {
+        guard.change(writer::beginSegment);
+        replicas.setAfterDamage(false);
+    }
+
+    /** Returns whether bootstrapping is blocked because unknown groups may have been lost. */
+    public boolean mayLackGroups() {
+        return replicas.hasRecordedUnknownLoss();
+    }
+
+    /** Records durably that no groups were lost other than the known ones. */
+    public void allowFounding() throws IOException {
+        guard.checkUsable();
+        replicas.clearUnknownLoss();
+        guard.change(writer::beginSegment);
+    }
+
+    /** See {@link WalWriter#limitBatches}. */
+    void limitBatches(int blocks, int checkpointBlocks) {
+        writer.limitBatches(blocks, checkpointBlocks);
+    }
+
+    @Override
+    public HostIdentity identity() {
+        return identity;
+    }
+
+    @Override
+    public RecoveredReplica replica(GroupId group, boolean asWitness) throws IOException {
+        return lifecycle.open(group, asWitness);
+    }
+
+    @Override
+    public void makeReplicas(Map<GroupId, Boolean> asWitness) throws IOException {
+        lifecycle.createAll(asWitness);
+    }
+
+    /** See {@link Replicas#former}. */
+    public SortedSet<Long> formerGroups() {
+        return replicas.former();
+    }
+
+    /**
+     * Creates replicas with their incarnations from another directory, which must never be opened
+     * again.
+     *
+     * @param former the other directory's {@link #formerGroups}
+     * @throws IllegalArgumentException if this directory was used before
+     */
+    public void adopt(Map<GroupId, UUID> incarnations, SortedSet<Long> former) throws IOException {
+        lifecycle.adopt(incarnations, former);
+    }
+
+    /**
+     * {@inheritDoc}
+     *
+     * @throws IllegalArgumentException if the write would make the log invalid: a gap, a lower
+     *     term, a second vote or a truncation outside the log. None of the write is applied
+     */
+    @Override
+    public void append(ReplicaWrite write) throws IOException {
+        guard.checkUsable();
+        ReplicaLog replica = replicas.get(write.group());
+        WriteValidator.check(replica, write);
+        guard.change(() -> appender.append(replica, write));
+    }
+
+    @Override
+    public void remove(GroupId group) throws IOException {
+        lifecycle.remove(group);
+    }
+
+    @Override
+    public boolean holds(long group) {
+        ReplicaLog replica = replicas.find(group);
+        return replica != null && !replica.isBlank();
+    }
+
+    @Override
+    public List<StoredReplica> replicas() {
+        List<StoredReplica> kept = new ArrayList<>();
+        for (ReplicaLog replica : replicas.sorted()) {
+            if (!replica.isBlank()) {
+                kept.add(
+                        new StoredReplica(
+                                replica.group(),
+                                replica.id(),
+                                replica.index().size(),
+                                replica.index().bytes()));
+            }
+        }
+        return kept;
+    }
+
+    @Override
+    public void sync() throws IOException {
+        sync(() -> {});
+    }
+
+    @Override
+    public void sync(Appending meanwhile) throws IOException {
+        guard.checkUsable();
+        guard.change(
+                () -> {
+                    reclaimer.beforeSync();
+                    if (reclaimer.isIdle()) {
+                        writer.flush(meanwhile);
+                    } else {
+                        writer.flush();
+                    }
+                    if (!writer.isClean()) {
+                        return; // never free segments based on records that are not durable
+                    }
+                    reclaimer.afterSync();
+                });
+    }
+
+    @Override
+    public long bytesPerSync() {
+        return BYTES_PER_SYNC;
+    }
+
+    @Override
+    public WrittenLog written(GroupId group) {
+        ReplicaLog replica = replicas.get(group);
+        EntryIndex index = replica.index();
+        return new WrittenLog(
+                replica.hardState(), index.base(), index.terms(), index.last().index());
+    }
+
+    @Override
+    public @Nullable DiskFullException diskFull() {
+        return reclaimer.diskFull();
+    }
+
+    @Override
+    public void lookForRoom() throws IOException {
+        guard.checkUsable();
+        reclaimer.checkFreeSpace();
+    }
+
+    @Override
+    public List<GroupId> crowding() {
+        return reclaimer.crowding();
+    }
+
+    @Override
+    public boolean isFull() {
+        return reclaimer.isFull();
+    }
+
+    @Override
+    public boolean isFreeing() {
+        return reclaimer.isFreeing();
+    }
+
+    @Override
+    public PeerBoots peerBoots() {
+        return peers;
+    }
+
+    @Override
+    public SnapshotStore snapshots() {
+        return snapshots;
+    }
+
+    @Override
+    public List<Entry> read(GroupId group, long from, int maxBytes) throws IOException {
+        guard.checkUsable();
+        ReplicaLog replica = replicas.get(group);
+        return reader.read(replica.key(), replica.index(), from, maxBytes);
+    }
+
+    @Override
+    public boolean isCopy(GroupId group, Entry entry) {
+        ReplicaLog replica = replicas.get(group);
+        return replica.index().holds(entry.position())
+                && replica.lossTracker()
+                        .allows(
+                                entry.index(),
+                                new RecordEncoder().entry(replica.key(), entry).checksum());
+    }
+
+    @Override
+    public void close() throws IOException {
+        guard.close();
+        // Resources close in reverse order, so the lock is released last, even after a failure.
+        try (lock;
+                segments;
+                snapshots;
+                preallocator) {
+            writer.close();
+            peers.close();
+        }
+    }
+}

@@ -1,0 +1,176 @@
+package dev.lockstep.raft.storage.wal;
+
+import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.storage.Disk;
+import dev.lockstep.raft.storage.index.CorruptSegments;
+import dev.lockstep.raft.storage.index.Replicas;
+import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.segment.Segment;
+import dev.lockstep.raft.storage.segment.SegmentPreallocator;
+import dev.lockstep.raft.storage.segment.Segments;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the log within its size limit: drives the {@link Cleaner}, and recycles, deletes or
+ * quarantines unneeded segments. Runs on the log writer thread, around each sync.
+ */
+final class SpaceReclaimer {
+    private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
+
+    /** The number of free-space checks between repeated snapshot requests. */
+    private static final int CHECKS_BETWEEN_REQUESTS = 16;
+
+    private final Disk disk;
+    private final Replicas replicas;
+    private final Segments segments;
+    private final SegmentPreallocator preallocator;
+    private final WalWriter writer;
+    private final Cleaner cleaner;
+    private final LogSizeLimit bound;
+    private final CorruptSegments damaged;
+
+    /** Whether entries were dropped since the last search for free segments. */
+    private boolean mayFree;
+
+    /** A segment that has left the log but whose file still has its name, or null. */
+    private @Nullable Segment freeing;
+
+    /** Whether the file of {@link #freeing} may be recycled. */
+    private boolean mayReuseFreeing;
+
+    private int checks;
+
+    SpaceReclaimer(
+            Disk disk,
+            Replicas replicas,
+            Segments segments,
+            SegmentPreallocator preallocator,
+            WalWriter writer,
+            Cleaner cleaner,
+            LogSizeLimit bound,
+            CorruptSegments damaged) {
+        this.disk = disk;
+        this.replicas = replicas;
+        this.segments = segments;
+        this.preallocator = preallocator;
+        this.writer = writer;
+        this.cleaner = cleaner;
+        this.bound = bound;
+        this.damaged = damaged;
+    }
+
+    /** Notes that entries were dropped, so that the next sync looks for segments to free. */
+    void entriesDropped() {
+        mayFree = true;
+    }
+
+    /** Appends the next step of copied entries, for the coming sync to make durable. */
+    void beforeSync() throws IOException {
+        cleaner.copy();
+    }
+
+    /** Frees the segments that are no longer needed. Every appended record must be durable. */
+    void afterSync() throws IOException {
+        boolean copied = cleaner.commitCopies();
+        if (!damaged.areReleased() && (isFull() || diskFull() != null)) {
+            releaseCorruptSegments();
+        }
+        boolean freed = (mayFree || copied || freeing != null) && freeSegments();
+        if (mayFree && freed) {
+            mayFree = false;
+            cleaner.plan();
+        }
+    }
+
+    /** Returns whether a sync has no reclamation to do, so that appends may overlap it. */
+    boolean isIdle() {
+        return !mayFree
+                && freeing == null
+                && !cleaner.hasCopies()
+                && !isFull()
+                && diskFull() == null;
+    }
+
+    @Nullable DiskFullException diskFull() {
+        DiskFullException full = writer.full();
+        return full != null ? full : preallocator.full();
+    }
+
+    List<GroupId> crowding() {
+        return cleaner.crowding(diskFull() != null);
+    }
+
+    boolean isFull() {
+        return bound.isFull(segments.bytes());
+    }
+
+    boolean isFreeing() {
+        return isFull() && cleaner.hasMore() && diskFull() == null;
+    }
+
+    void checkFreeSpace() throws IOException {
+        preallocator.retryIfFull();
+        if (++checks % CHECKS_BETWEEN_REQUESTS == 0) {
+            cleaner.repeatSnapshotRequests();
+        }
+    }
+
+    private void releaseCorruptSegments() {
+        long first = damaged.firstKept();
+        damaged.release();
+        cleaner.resetPlan();
+        mayFree = true;
+        if (first < Long.MAX_VALUE) {
+            LOG.warn(
+                    "The log in {} is out of space. {} and other segments with "
+                            + "corrupt entries are no longer retained for repair; each is "
+                            + "renamed to {}* once its other data is no longer needed",
+                    disk,
+                    FileNames.segment(first),
+                    FileNames.QUARANTINE_PREFIX);
+        }
+    }
+
+    /**
+     * Frees unneeded segments. Each name is removed durably before the next, so that a crash never
+     * leaves a gap.
+     *
+     * @return false if the disk is read-only or too full even for this
+     */
+    private boolean freeSegments() throws IOException {
+        long needed = writer.firstNeeded(damaged.firstKept());
+        try {
+            while (freeing != null || segments.first().sequence() < needed) {
+                if (freeing == null) {
+                    freeing = segments.first();
+                    mayReuseFreeing = segments.removeFirst();
+                }
+                free(freeing, mayReuseFreeing);
+                freeing = null;
+            }
+        } catch (DiskFullException e) {
+            return false; // the same segment is retried first
+        }
+        return true;
+    }
+
+    private void free(Segment first, boolean mayReuse) throws IOException {
+        if (first.isMissing()) {
+            return;
+        }
+        boolean mayErase =
+                first.sequence() > replicas.keptUpTo() && !damaged.mayHoldLost(first.sequence());
+        if (first.isUsable() && mayErase) {
+            preallocator.free(
+                    first, mayReuse && bound.maySpare(segments.bytes(), preallocator.spares()));
+        } else {
+            disk.rename(first.name(), FileNames.QUARANTINE_PREFIX + first.name());
+            disk.syncDirectory();
+        }
+    }
+}

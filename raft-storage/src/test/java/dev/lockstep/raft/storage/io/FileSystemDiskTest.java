@@ -1,0 +1,59 @@
+package dev.lockstep.raft.storage.io;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A crash must not take the whole directory, with votes in it. */
+class FileSystemDiskTest {
+    @TempDir private Path parent;
+    private final List<Path> synced = new ArrayList<>();
+
+    @Test
+    void theNameOfEachDirectoryThatIsMadeIsDurable() throws IOException {
+        Path directory = parent.resolve("a").resolve("b");
+        FileSystemDisk.make(directory, synced::add);
+        assertThat(directory).isDirectory();
+        assertThat(synced).containsExactly(parent, parent.resolve("a"));
+    }
+
+    /** Who made it may have been killed before that, or not have cared. */
+    @Test
+    void theNameOfADirectoryThatIsThereIsMadeDurableToo() throws IOException {
+        Path directory = parent.resolve("a");
+        FileSystemDisk.make(directory, synced::add);
+        synced.clear();
+        FileSystemDisk.make(directory, synced::add);
+        assertThat(synced).containsExactly(parent);
+    }
+
+    @Test
+    void aDirectoryInOneThatNobodyMayReadIsTakenAsItIs() throws IOException {
+        FileSystemDisk.make(parent, failing(new AccessDeniedException("no")));
+        assertThatThrownBy(() -> FileSystemDisk.make(parent, failing(new IOException("failed"))))
+                .hasMessage("failed");
+    }
+
+    /** Some file systems on which others are mounted sync no directory. */
+    @Test
+    void theNameOfADirectoryThatIsMountedIsNoneOfItsParent() throws IOException {
+        Path mounted = Path.of("/proc");
+        assumeTrue(Files.isDirectory(mounted), "nothing is known to be mounted");
+        FileSystemDisk.make(mounted, failing(new IOException("Invalid argument")));
+    }
+
+    private static FileSystemDisk.Syncing failing(IOException why) {
+        return path -> {
+            throw why;
+        };
+    }
+}
