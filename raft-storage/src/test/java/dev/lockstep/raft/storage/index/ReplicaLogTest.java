@@ -135,11 +135,11 @@ class ReplicaLogTest {
         assertThat(behind.violation(base, new LogPosition(2, 8))).isNull();
         assertThat(behind.violation(base, new LogPosition(2, 7)))
                 .as("another entry of the same index")
-                .startsWith("the base ");
+                .startsWith("cannot move the base to ");
         addConfigurations(behind, 2);
         LogPosition last = behind.index().last();
         assertThat(behind.violation(last, last)).isNull();
-        assertThat(behind.violation(last, new LogPosition(2, 10))).startsWith("the base ");
+        assertThat(behind.violation(last, new LogPosition(2, 10))).startsWith("cannot move the base to ");
     }
 
     @Test
@@ -164,6 +164,6 @@ class ReplicaLogTest {
         assertThat(ReplicaLog.violation(last, hardState, 2, 8))
                 .startsWith("entry 2:8 has an older term than its predecessor ");
         assertThat(ReplicaLog.violation(last, hardState, 5, 8))
-                .isEqualTo("entry 5:8 is of a later term than the hard state's, 4");
+                .isEqualTo("entry 5:8 has a later term than the hard state's, 4");
     }
 }

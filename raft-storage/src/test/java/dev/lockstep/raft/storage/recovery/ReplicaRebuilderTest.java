@@ -238,7 +238,7 @@ class ReplicaRebuilderTest {
         tellTwoEntries();
         assertThatThrownBy(() -> tell(new RecordEncoder().base(KEY, new LogPosition(1, 3))))
                 .isInstanceOf(CorruptDataException.class)
-                .hasMessageContaining("the base 1:3");
+                .hasMessageContaining("cannot move the base to 1:3");
     }
 
     @Test

@@ -462,6 +462,6 @@ class CleaningTest {
     void aBoundOfFewerThanFourSegmentsIsRefused() {
         assertThatThrownBy(() -> open(1, 3))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("room for 4 segments of 16384 bytes: 49152");
+                .hasMessageContaining("at least 4 segments of 16384 bytes: 49152");
     }
 }

@@ -39,6 +39,6 @@ class LogSizeLimitTest {
         assertThat(new LogSizeLimit(4_000, 1_000).bytes()).isEqualTo(4_000);
         assertThatThrownBy(() -> new LogSizeLimit(3_999, 1_000))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("room for 4 segments of 1000 bytes: 3999");
+                .hasMessageContaining("at least 4 segments of 1000 bytes: 3999");
     }
 }
