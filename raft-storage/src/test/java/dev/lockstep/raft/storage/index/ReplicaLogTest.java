@@ -139,7 +139,8 @@ class ReplicaLogTest {
         addConfigurations(behind, 2);
         LogPosition last = behind.index().last();
         assertThat(behind.violation(last, last)).isNull();
-        assertThat(behind.violation(last, new LogPosition(2, 10))).startsWith("cannot move the base to ");
+        assertThat(behind.violation(last, new LogPosition(2, 10)))
+                .startsWith("cannot move the base to ");
     }
 
     @Test

@@ -79,7 +79,11 @@ class PeersTest {
         Fault fault = verdict(store.peerBoots(), start(FIRST, 4));
         assertThat(fault.code()).isEqualTo(Fault.Code.LOG_REVERTED);
         assertThat(fault.message())
-                .contains("n2", "with boot 4 of directory " + FIRST, "boot 5 was seen", "Stop the node");
+                .contains(
+                        "n2",
+                        "with boot 4 of directory " + FIRST,
+                        "boot 5 was seen",
+                        "Stop the node");
         assertTaken(store, start(FIRST, 5));
         assertTaken(store, start(FIRST, 6));
         assertRefused(store, start(FIRST, 5), Fault.Code.LOG_REVERTED);
