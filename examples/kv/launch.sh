@@ -1,4 +1,4 @@
-# Sourced by server and demo: finds Java, builds what is missing, and knows the class path.
+# Sourced by server and demo: functions that find Java, build the server and compute its class path.
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -7,26 +7,26 @@ if [ -n "${JAVA_HOME:-}" ]; then
     java=$JAVA_HOME/bin/java
 fi
 
-complain() {
+die() {
     echo "$(basename "$0"): $1" >&2
     exit 1
 }
 
 need_java() {
-    command -v "$java" >/dev/null 2>&1 || complain "needs a JDK, 17 or later: no '$java' here. Install one, or set JAVA_HOME."
+    command -v "$java" >/dev/null 2>&1 || die "JDK 17 or later is required: '$java' was not found. Install a JDK or set JAVA_HOME."
     local version
     version=$("$java" -XshowSettings:properties -version 2>&1 | sed -n 's/^ *java\.specification\.version = //p')
     version=${version#1.}
-    [ "${version:-0}" -ge 17 ] 2>/dev/null || complain "needs a JDK, 17 or later: '$java' is ${version:-of an unknown version}. Set JAVA_HOME."
+    [ "${version:-0}" -ge 17 ] 2>/dev/null || die "JDK 17 or later is required: '$java' has version ${version:-unknown}. Set JAVA_HOME."
 }
 
 need_build_tools() {
     local compiler=${java%java}javac
-    command -v "$compiler" >/dev/null 2>&1 || complain "needs a JDK to build, 17 or later: no '$compiler' here, only a Java runtime."
-    command -v mvn >/dev/null 2>&1 || complain "needs Maven, 3.8.7 or later, to build: no 'mvn' on the PATH."
+    command -v "$compiler" >/dev/null 2>&1 || die "building requires JDK 17 or later, not just a Java runtime: '$compiler' was not found."
+    command -v mvn >/dev/null 2>&1 || die "building requires Maven 3.8.7 or later: 'mvn' is not on the PATH."
 }
 
-the_jar() {
+server_jar() {
     local jar
     for jar in "$here"/target/example-kv-*.jar; do
         case $jar in
@@ -37,23 +37,23 @@ the_jar() {
 }
 
 is_built() {
-    [ -n "$(the_jar)" ] && [ -n "$(ls "$here"/target/lib/raft-core-*.jar 2>/dev/null)" ]
+    [ -n "$(server_jar)" ] && [ -n "$(ls "$here"/target/lib/raft-core-*.jar 2>/dev/null)" ]
 }
 
-is_newest() {
+is_up_to_date() {
     local jar
-    jar=$(the_jar)
+    jar=$(server_jar)
     [ -z "$(find "$root"/pom.xml "$root"/raft-{core,config,storage,transport-netty,metrics-micrometer}/{pom.xml,src/main} "$here"/{pom.xml,src/main} -newer "$jar" -type f -print -quit 2>/dev/null)" ]
 }
 
 build() {
     need_build_tools
     echo "$(basename "$0"): building, which takes a minute the first time" >&2
-    (cd "$root" && mvn -B -q -Dquick -Dmaven.test.skip=true -pl examples/kv -am package </dev/null >&2) || complain "the build failed; see above."
-    is_built || complain "the build made no $here/target/example-kv-*.jar."
-    touch "$(the_jar)" # Maven leaves a jar as old as it is when only what it depends on has changed
+    (cd "$root" && mvn -B -q -Dquick -Dmaven.test.skip=true -pl examples/kv -am package </dev/null >&2) || die "the build failed; see above."
+    is_built || die "the build did not produce $here/target/example-kv-*.jar."
+    touch "$(server_jar)" # Maven does not rewrite the jar if only its dependencies changed
 }
 
 class_path() {
-    echo "$(the_jar):$here/target/lib/*"
+    echo "$(server_jar):$here/target/lib/*"
 }

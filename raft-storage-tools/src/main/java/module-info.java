@@ -1,4 +1,6 @@
-/** The command {@code lockstep-storage}, for operators. */
+/**
+ * Provides the {@code lockstep-storage} command for operators.
+ */
 module dev.lockstep.raft.storage.tools {
     requires dev.lockstep.raft.storage;
     requires info.picocli;

@@ -5,35 +5,41 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits for things, never for time: looks again and again, and says what was missing when it is
- * over. Generous, since a slow machine isn't a fault.
+ * Polls for a condition instead of sleeping for a fixed time. Timeouts are generous, so that a slow machine does not fail a test.
  */
 public final class Patience {
-    /** For one thing to happen on a busy machine. */
+    /**
+     * Long enough for one event on a busy machine.
+     */
     public static final Duration DEFAULT = Duration.ofSeconds(60);
 
     private static final long PAUSE_MILLIS = 20;
 
     private Patience() {}
 
-    /** A question whose answer changes with time. */
+    /**
+     * Polls for a value.
+     */
     @FunctionalInterface
     public interface Question<T> {
-        /** Returns null as long as there is no answer. */
+        /**
+         * Returns the value, or null if it is not available yet.
+         */
         @Nullable T ask() throws InterruptedException;
     }
 
-    /** A condition that may be waited for. */
+    /**
+     * A condition to wait for.
+     */
     @FunctionalInterface
     public interface Condition {
         boolean holds() throws InterruptedException;
     }
 
     /**
-     * Returns the first answer.
-     *
-     * @param missing what to say when there is none in time
-     * @throws AssertionError when the time is over
+     * Returns the first non-null value.
+     * @param missing supplies the failure message
+     * @throws AssertionError on timeout
      */
     public static <T> T await(Duration patience, Supplier<String> missing, Question<T> question)
             throws InterruptedException {
@@ -44,16 +50,15 @@ public final class Patience {
                 return answer;
             }
             if (System.nanoTime() - endNanos >= 0) {
-                throw new AssertionError("after " + patience.toSeconds() + " s: " + missing.get());
+                throw new AssertionError("timed out after " + patience.toSeconds() + " s: " + missing.get());
             }
             Thread.sleep(PAUSE_MILLIS);
         }
     }
 
     /**
-     * Returns once the condition holds.
-     *
-     * @throws AssertionError when it doesn't in {@link #DEFAULT}
+     * Waits until the condition holds.
+     * @throws AssertionError if it does not hold within {@link #DEFAULT}
      */
     public static void until(Supplier<String> missing, Condition condition)
             throws InterruptedException {

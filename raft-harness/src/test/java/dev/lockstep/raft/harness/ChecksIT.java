@@ -63,7 +63,7 @@ class ChecksIT {
         history.record("undead", new Outcome.NotDone<>("no leader"));
         assertThatThrownBy(() -> WriteCheck.through(one.nodes(), history))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("n1: surely failed undead holds value of undead");
+                .hasMessageContaining("n1: rejected undead holds value of undead");
     }
 
     @Test

@@ -54,7 +54,7 @@ class KillLeaderIT {
 
     private static void print(Load load, long elections, StateDigest state, double seconds) {
         System.out.printf(
-                "KillLeaderIT: %d writes acknowledged, %d surely failed, %d unknown; %d increments acknowledged, %d unknown;"
+                "KillLeaderIT: %d writes acknowledged, %d rejected, %d unknown; %d increments acknowledged, %d unknown;"
                         + " %d kills, %d elections, %.1f s; 3 replicas equal at index %d with %d keys%n",
                 load.writes().acknowledgedCount(),
                 load.writes().failed().size(),

@@ -3,15 +3,14 @@ package dev.lockstep.examples.kv;
 import java.util.List;
 
 /**
- * A command of the protocol.
- *
- * @param name in lower case; a subcommand's with its command's before it, as in {@code client|id}
- * @param arity how many words it has with its name; negative: at least so many
- * @param flags what COMMAND tells clients of it
- * @param firstKey the first word that is a key; 0 when none is
- * @param lastKey the last one; negative: counted from the end
- * @param keyStep from one key to the next
- * @param parser what it asks for
+ * Describes a Redis command.
+ * @param name the lower-case name; a subcommand includes its parent, as in {@code client|id}
+ * @param arity the number of arguments including the name; if negative, the negated minimum
+ * @param flags the flags that COMMAND reports
+ * @param firstKey the position of the first key, or 0 if the command takes no keys
+ * @param lastKey the position of the last key; negative positions count from the end
+ * @param keyStep the distance between keys
+ * @param parser converts the arguments to a step
  */
 record CommandSpec(
         String name,
@@ -21,26 +20,34 @@ record CommandSpec(
         int lastKey,
         int keyStep,
         Parser parser) {
-    /** Reads the words of a command, whose count is right by its arity. */
+    /**
+     * Parses arguments whose count has already been checked against the arity.
+     */
     @FunctionalInterface
     interface Parser {
         /**
-         * @throws Refusal when they are wrong
+         * @throws Refusal if the arguments are invalid
          */
         Step parse(Words words, Session session);
     }
 
-    /** A command without keys. */
+    /**
+     * Describes a command without keys.
+     */
     static CommandSpec of(String name, int arity, String flag, Parser parser) {
         return new CommandSpec(name, arity, List.of(flag), 0, 0, 0, parser);
     }
 
-    /** A command whose first word is its only key. */
+    /**
+     * Describes a command whose first argument is its only key.
+     */
     static CommandSpec ofKey(String name, int arity, String flag, Parser parser) {
         return new CommandSpec(name, arity, List.of(flag), 1, 1, 1, parser);
     }
 
-    /** A command all of whose words are keys, or one and what belongs to it in turns. */
+    /**
+     * Describes a command with a key at every {@code step}-th argument.
+     */
     static CommandSpec ofKeys(String name, int arity, String flag, int step, Parser parser) {
         return new CommandSpec(name, arity, List.of(flag), 1, -1, step, parser);
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv;
 
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -7,14 +8,27 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** All commands, and what Redis says to what is none. */
+/**
+ * Looks up commands by name, and rejects unknown ones with the same errors as Redis.
+ */
 final class CommandTable {
     private static final int SHOWN = 128;
 
     private final TreeMap<String, CommandSpec> specs = new TreeMap<>();
     private final Set<String> containers = new HashSet<>();
 
-    CommandTable(List<CommandSpec> all) {
+/** Creates the table of all commands that the server supports. */
+static CommandTable create() {
+List<CommandSpec> specs = new ArrayList<>(KeyCommands.all());
+            specs.addAll(ConnectionCommands.all());
+            specs.addAll(ServerCommands.all());
+            specs.addAll(RaftCommands.all());
+            specs.addAll(ReplicaWait.all());
+            specs.addAll(ServerCommands.about(specs));
+            return new CommandTable(specs);
+}
+
+private CommandTable(List<CommandSpec> all) {
         for (CommandSpec spec : all) {
             specs.put(spec.name(), spec);
             int bar = spec.name().indexOf('|');
@@ -24,7 +38,9 @@ final class CommandTable {
         }
     }
 
-    /** Every command and subcommand, by name. */
+    /**
+     * Returns every command and subcommand, sorted by name.
+     */
     Collection<CommandSpec> all() {
         return specs.values();
     }
@@ -64,7 +80,9 @@ final class CommandTable {
         return spec;
     }
 
-    /** Word for word, with the blank at its end, as clients and people know it. */
+    /**
+     * Matches the Redis error exactly, including the trailing space.
+     */
     private static Refusal unknown(Words words) {
         StringBuilder shown = new StringBuilder();
         for (int i = 1; i < words.size() && shown.length() < SHOWN; i++) {

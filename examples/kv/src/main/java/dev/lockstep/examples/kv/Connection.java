@@ -20,22 +20,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client. Its requests take effect, and are answered, in the order in which they came.
+ * Executes one client's requests and replies to them in arrival order.
  *
- * <p>Redis clients send many requests without waiting, and rely on that order: a GET sees the SET
- * before it. Proposals that are under way at the same time may change places, when the leader
- * changes or one of them is sent again. So a connection never has two: what arrived together, up to
- * a bound, goes as one entry of the log, whose operations are applied one after the other, and what
- * arrives meanwhile waits for the next. A long pipeline costs few entries so, and a client that
- * waits for each reply loses nothing. Reads among writes go in the same entry, and see those before
- * them; a round of reads alone is one read, without the log.
+ * <p>Redis clients pipeline requests and rely on that order: a GET sees the SET before it. Concurrent proposals can be reordered by a leader change or a retry, so a connection has at most one in flight. Requests that arrived together, up to a limit, form one log entry and are applied in sequence; later requests wait for the next batch. A long pipeline therefore needs few entries, and a client that waits for each reply sees no extra latency. Reads mixed with writes go into the same entry and see the writes before them. A batch of only reads is one linearizable read, which normally needs no entry.
  *
  * <p>All methods run on the connection's event loop.
  */
 final class Connection extends SimpleChannelInboundHandler<Incoming> {
     private static final Logger log = LoggerFactory.getLogger(Connection.class);
 
-    /** Requests that wait; while there are more bytes of them, nothing is read from the socket. */
+    /**
+     * Backpressure limit: the socket is not read while this many request bytes are queued.
+     */
     private static final int MAX_WAITING_BYTES = 1024 * 1024;
 
     private static final int SMALL_BYTES = 4 * 1024;
@@ -51,15 +47,21 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
     private final ReplyMemory replies;
     private long waitingBytes;
 
-    /** Replies that the socket hasn't taken. */
+    /**
+     * Reply bytes not yet written to the socket.
+     */
     private long unsentBytes;
 
     private @Nullable Round round;
 
-    /** The round waits for an answer. */
+    /**
+     * Whether the current batch is waiting for a result.
+     */
     private boolean asking;
 
-    /** The decoders read on as if nothing had been; nothing of that is taken for a request. */
+    /**
+     * Set after a protocol error. The decoders keep running, but their output is ignored.
+     */
     private boolean broken;
 
     private boolean closing;
@@ -76,7 +78,8 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
     @Override
     protected void channelRead0(ChannelHandlerContext context, Incoming request) {
         if (!broken && !closing) {
-            // A small one at a time is still taken, so that an operator gets through.
+            // Accept one small request at a time even when memory is full, so that operators can
+            // still run commands.
             boolean hasRoom =
                     !session.facts().requests().isFull()
                             || (waiting.isEmpty() && request.heldBytes() <= SMALL_BYTES);
@@ -109,8 +112,7 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
     }
 
     /**
-     * Goes on with the round, and begins others, until the cluster is asked or the client has to
-     * read; reads on if there is room for more.
+     * Processes batches until one is in flight or the client must first read its replies. Then pauses or resumes reading from the socket.
      */
     private void advance(ChannelHandlerContext context) {
         while (!asking && !closing && context.channel().isWritable() && mayHaveMore()) {
@@ -133,7 +135,9 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
         }
     }
 
-    /** While all clients together leave too much unread, each gets more when it has read all. */
+    /**
+     * While reply memory is full, a client gets more replies only after it has read the previous ones.
+     */
     private boolean mayHaveMore() {
         return unsentBytes == 0 || !replies.isFull();
     }
@@ -171,8 +175,10 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
         return new Step.Close(Reply.failure(((Incoming.Broken) request).error()));
     }
 
-    /** Asks for the replies that aren't known, and writes those that come; maybe not all. */
-    @SuppressWarnings("FutureReturnValueIgnored") // fails only when this loop has ended already
+    /**
+     * Executes the batch's remaining steps and writes the replies, which may cover only some of them.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // fails only after the event loop stops
     private void ask(ChannelHandlerContext context, Round current) {
         asking = true;
         current.ask(store, session)
@@ -192,16 +198,15 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
                                 }
                                 advance(context);
                             } catch (RuntimeException | Error e) {
-                                exceptionCaught(context, e); // nobody else hears of it
+                                exceptionCaught(context, e); // the future would hide it
                             }
                         },
                         context.executor());
     }
 
     /**
-     * Writes replies, and ends the round when they were its last ones.
-     *
-     * @param takenBytes how much of them {@link #replies} counts already
+     * Writes replies and finishes the batch if they are its last.
+     * @param takenBytes the bytes already reserved in {@link #replies}
      */
     private void write(
             ChannelHandlerContext context,
@@ -218,7 +223,7 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
             exceptionCaught(context, e);
             return;
         }
-        // Writing may call advance, so what it looks at is brought up to date first.
+        // Writing can re-enter advance, so update the state first.
         boolean isLast = current.isAnswered() && current.endsConnection();
         if (current.isAnswered()) {
             round = null;
@@ -251,23 +256,25 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
         }
     }
 
-    /** Who takes nothing of its answers for a while is gone, or keeps memory from the others. */
+    /**
+     * Disconnects a client that has stopped reading: it is either dead or holding memory that others need.
+     */
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // there is nobody left to tell
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
-        // The first event comes whether or not some bytes have left.
+        // The first idle event fires even if the write has made progress.
         if (event instanceof IdleStateEvent idle
                 && !idle.isFirst()
                 && unsent != null
                 && unsent.totalPendingWriteBytes() > 0) {
-            log.info("client {} doesn't read its answers and is disconnected", session.id());
+            log.info("Disconnecting client {}: it is not reading its replies", session.id());
             context.close();
         }
     }
 
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // there is nobody left to tell
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (closing) {
             return;
@@ -280,9 +287,9 @@ final class Connection extends SimpleChannelInboundHandler<Incoming> {
             return;
         }
         if (!(cause instanceof IOException)) {
-            log.warn("connection of client {} failed and is closed", session.id(), cause);
+            log.warn("Closing the connection of client {} after an unexpected error", session.id(), cause);
         }
-        closing = true; // what the round asked may have been done, and isn't asked again
+        closing = true; // the batch may have taken effect, so it must not be retried
         context.close();
     }
 }

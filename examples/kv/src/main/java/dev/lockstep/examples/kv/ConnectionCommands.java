@@ -5,7 +5,9 @@ import dev.lockstep.examples.kv.store.Reply;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** The commands that concern one connection. */
+/**
+ * Commands that affect only the client's own connection.
+ */
 final class ConnectionCommands {
     private static final String FAST = "fast";
     private static final long RESP2 = 2;
@@ -55,7 +57,7 @@ final class ConnectionCommands {
             if (version.isEmpty()) {
                 throw new Refusal("ERR Protocol version is not an integer or out of range");
             }
-            // Just this word makes a client that would like RESP3 fall back to RESP2.
+            // Clients that prefer RESP3 fall back to RESP2 only on this error code.
             if (version.getAsLong() != RESP2) {
                 throw new Refusal("NOPROTO unsupported protocol version");
             }
@@ -95,8 +97,7 @@ final class ConnectionCommands {
     }
 
     /**
-     * Clients tell their library's name and version right after they connect. Nobody asks for it
-     * here.
+     * Accepts and discards the library name and version that clients send after connecting.
      */
     private static Step setInfo(Words words) {
         if (!words.is(2, "lib-name") && !words.is(2, "lib-ver")) {

@@ -5,13 +5,14 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import java.util.concurrent.CompletionException;
 
 /**
- * How the ends of a proposal or read that aren't an answer are told to a Redis client; see the
- * README.
+ * Maps failed proposals and reads to Redis errors. The example's README lists the error codes.
  */
 final class ErrorTexts {
     private ErrorTexts() {}
 
-    /** What a future failed with, whichever of its stages tells. */
+    /**
+     * Unwraps a {@link CompletionException}.
+     */
     static Throwable cause(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null
                 ? failure.getCause()

@@ -11,8 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees the memory of ended keys when nobody writes: the leader's node puts its time into the log
- * while a key's deadline is over, at most ten times a second. While none is, it does nothing.
+ * Frees expired keys when there are no writes. While a key is past its deadline, the leader proposes an empty command to advance log time, at most ten times a second.
  */
 final class ExpiryTicker implements AutoCloseable {
     private static final long PERIOD_MILLIS = 100;
@@ -36,7 +35,7 @@ final class ExpiryTicker implements AutoCloseable {
     }
 
     @SuppressWarnings(
-            "FutureReturnValueIgnored") // the next tick comes as long as there is a reason
+            "FutureReturnValueIgnored") // the next tick retries after a failure
     void tick() {
         boolean isDue = store.counts().earliestDeadlineMillis() <= clock.wallMillis();
         if (!isDue || underWay || group.status().role() != Role.LEADER) {

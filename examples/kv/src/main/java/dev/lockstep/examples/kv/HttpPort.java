@@ -40,10 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers {@code /live}, {@code /ready} and {@code /metrics} over HTTP. Each connection has one
- * request and a short life, whatever it sends or takes how slowly, and there are only so many at
- * once. The oldest makes room for a new one: an orchestrator that gets no answer would take the
- * node for dead, and who asks in earnest has its answer long before it is the oldest.
+ * Serves {@code /live}, {@code /ready} and {@code /metrics} over HTTP.
+ *
+ * <p>Each connection gets one request and a fixed lifetime, however slowly it sends or reads. At the connection limit the oldest connection is closed to admit the new one: an orchestrator would treat a rejected probe as a dead node, and a normal request finishes long before it becomes the oldest.
  */
 final class HttpPort implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HttpPort.class);
@@ -57,7 +56,9 @@ final class HttpPort implements AutoCloseable {
     private final Channel listening;
     private final ChannelGroup channels;
 
-    /** What the answers are made of. */
+    /**
+     * The data sources of the endpoints.
+     */
     record Pages(Supplier<HostHealth> health, Supplier<String> metrics) {}
 
     private HttpPort(
@@ -75,26 +76,22 @@ final class HttpPort implements AutoCloseable {
                         .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException(
-                    "can't listen on "
-                            + address.getHostString()
-                            + ":"
-                            + address.getPort()
-                            + " for HTTP: "
-                            + bound.cause().getMessage());
+                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + " for HTTP: " + bound.cause().getMessage());
         }
         listening = bound.channel();
     }
 
     /**
-     * @param address where to listen; port 0 takes a free one
-     * @throws IOException when it can't listen there
+     * Starts the server.
+     * @param address the listen address; port 0 selects a free port
+     * @throws IOException if the address cannot be bound
      */
     static HttpPort start(InetSocketAddress address, Pages pages) throws IOException {
         return start(address, pages, LIFETIME);
     }
 
     /**
-     * @param lifetime of a connection
+     * @param lifetime the time after which each connection is closed
      */
     static HttpPort start(InetSocketAddress address, Pages pages, Duration lifetime)
             throws IOException {
@@ -128,7 +125,9 @@ final class HttpPort implements AutoCloseable {
         private final Pages pages;
         private final Duration lifetime;
 
-        /** Oldest first; used on the only loop. */
+        /**
+         * Oldest first. Confined to the server's single event loop.
+         */
         private final ArrayDeque<Channel> open = new ArrayDeque<>();
 
         Accept(Pages pages, Duration lifetime) {
@@ -163,7 +162,9 @@ final class HttpPort implements AutoCloseable {
         }
     }
 
-    /** Answers the first request, of which the head is enough, and nothing after it. */
+    /**
+     * Responds as soon as the first request's headers arrive, and ignores all later input.
+     */
     private static final class Answer extends SimpleChannelInboundHandler<HttpObject> {
         private final Pages pages;
         private boolean answered;
@@ -191,23 +192,23 @@ final class HttpPort implements AutoCloseable {
 
         @Override
         public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            end(context.channel()); // a client that went away; there is nobody to tell
+            end(context.channel()); // the client disconnected
         }
 
         private FullHttpResponse answerOrSayWhyNot(HttpRequest request) {
             try {
                 return answer(request);
             } catch (RuntimeException | Error e) {
-                log.error("{} could not be answered", request.uri(), e);
+                log.error("HTTP request for {} failed", request.uri(), e);
                 return text(
                         HttpResponseStatus.INTERNAL_SERVER_ERROR,
-                        "this failed; the log says why\n");
+                        "internal error; see the server log\n");
             }
         }
 
         private FullHttpResponse answer(HttpRequest request) {
             if (request.decoderResult().isFailure()) {
-                return text(HttpResponseStatus.BAD_REQUEST, "this is no request\n");
+                return text(HttpResponseStatus.BAD_REQUEST, "malformed HTTP request\n");
             }
             if (!request.method().equals(HttpMethod.GET)
                     && !request.method().equals(HttpMethod.HEAD)) {
@@ -220,7 +221,7 @@ final class HttpPort implements AutoCloseable {
                 case "/ready" -> verdict("ready", pages.health().get().notReady());
                 case "/metrics" -> text(HttpResponseStatus.OK, pages.metrics().get());
                 default ->
-                        text(HttpResponseStatus.NOT_FOUND, "there is /live, /ready and /metrics\n");
+                        text(HttpResponseStatus.NOT_FOUND, "not found; use /live, /ready or /metrics\n");
             };
         }
 

@@ -1,16 +1,24 @@
 package dev.lockstep.examples.kv;
 
-/** What comes from a client, in the order in which it must be answered. */
+/**
+ * A decoded request or decoding error. Both are queued, so that replies keep the order of the input.
+ */
 sealed interface Incoming {
-    /** What it takes in the log, about. */
+    /**
+     * Returns the approximate size in the log.
+     */
     int weightBytes();
 
-    /** What it takes in memory while it waits. */
+    /**
+     * Returns the memory used while queued.
+     */
     default long heldBytes() {
         return weightBytes();
     }
 
-    /** A request. */
+    /**
+     * A complete request.
+     */
     record Asked(Words words) implements Incoming {
         @Override
         public int weightBytes() {
@@ -23,7 +31,9 @@ sealed interface Incoming {
         }
     }
 
-    /** A request that was too large to be kept; the connection goes on behind it. */
+    /**
+     * A request discarded because of a size or memory limit. The connection stays open.
+     */
     record Refused(String error) implements Incoming {
         @Override
         public int weightBytes() {
@@ -32,8 +42,7 @@ sealed interface Incoming {
     }
 
     /**
-     * Bytes that aren't the protocol. Nothing behind them can be understood, so the connection ends
-     * here.
+     * A protocol error. Later input cannot be decoded, so the connection is closed.
      */
     record Broken(String error) implements Incoming {
         @Override

@@ -7,9 +7,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The text of INFO. */
+/**
+ * Builds the reply to INFO.
+ */
 final class Info {
-    /** The Redis whose answers this server gives. */
+    /**
+     * The Redis version whose replies this server matches.
+     */
     static final String REDIS_VERSION = "7.0.15";
 
     private static final List<String> EVERYTHING = List.of("all", "default", "everything");
@@ -17,7 +21,7 @@ final class Info {
     private Info() {}
 
     /**
-     * @param wanted the sections, in lower case; all when it is empty
+     * @param wanted lower-case section names; empty selects all sections
      */
     static String text(NodeFacts facts, List<String> wanted) {
         boolean all = wanted.isEmpty() || wanted.stream().anyMatch(EVERYTHING::contains);

@@ -7,8 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Splits a line that somebody typed, as Redis does: words between blanks, in double quotes with
- * escapes such as {@code \n} and {@code \x41}, or in single quotes with {@code \'} alone.
+ * Splits an inline command as Redis does. Arguments are separated by whitespace. Double quotes allow escapes such as {@code \n} and {@code \x41}; single quotes allow only {@code \'}.
  */
 final class InlineWords {
     private static final int HEX_DIGITS = 2;
@@ -21,8 +20,9 @@ final class InlineWords {
     }
 
     /**
-     * @param line one character per byte
-     * @return the words; null when a quote isn't closed, or something follows a closing one
+     * Splits a line into arguments.
+     * @param line the input, one character per byte
+     * @return null if a quote is not closed, or a closing quote is followed by anything but whitespace
      */
     static @Nullable List<Payload> split(String line) {
         InlineWords rest = new InlineWords(line);
@@ -57,7 +57,9 @@ final class InlineWords {
         return Payload.wrap(word.toByteArray());
     }
 
-    /** Reads up to the closing quote, and returns whether there is one. */
+    /**
+     * Reads up to the closing quote and returns whether it was found.
+     */
     private boolean quoted(char quote, ByteArrayOutputStream word) {
         while (at < line.length()) {
             char c = line.charAt(at++);

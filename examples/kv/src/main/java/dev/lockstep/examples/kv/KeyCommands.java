@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** The commands that ask the replicated state. */
+/**
+ * Commands that read or write the replicated keyspace.
+ */
 final class KeyCommands {
     private static final String READ = "readonly";
     private static final String WRITE = "write";
@@ -99,8 +101,7 @@ final class KeyCommands {
     }
 
     /**
-     * Redis refuses what would overflow when it is added to its clock. The clock that counts here
-     * is the leader's, later, so everything beyond some hundred million years is refused.
+     * Converts a time to live to milliseconds. Redis rejects values that overflow when added to its clock. Here the leader's clock is added later, so all values above about 146 million years are rejected.
      */
     static long millis(Words words, long value, long unitMillis) {
         if (value > Long.MAX_VALUE / 2 / unitMillis || value < Long.MIN_VALUE / unitMillis) {
@@ -131,10 +132,12 @@ final class KeyCommands {
         return new Read.Scan(cursor, count, pattern);
     }
 
-    /** Each key is compared with all of it, on every replica where it goes through the log. */
+    /**
+     * Limits the pattern's length: it is matched against every key, and on every replica if the read goes through the log.
+     */
     private static Payload pattern(Words words, int at) {
         if (words.bytes(at).size() > MOST_PATTERN_BYTES) {
-            throw new Refusal("ERR a pattern has at most " + MOST_PATTERN_BYTES + " bytes");
+            throw new Refusal("ERR pattern exceeds maximum allowed size (" + MOST_PATTERN_BYTES + " bytes)");
         }
         return words.bytes(at);
     }
@@ -144,7 +147,7 @@ final class KeyCommands {
         if (cursor.isEmpty()) {
             throw new Refusal("ERR invalid cursor");
         }
-        // A negative one is a huge one for Redis, with nothing behind it.
+        // Redis reads a negative cursor as a huge unsigned one, past the last key.
         return cursor.getAsLong() < 0 ? Long.MAX_VALUE : cursor.getAsLong();
     }
 }

@@ -20,7 +20,9 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A node of the cluster: a host with one group, and the server that lets Redis clients in. */
+/**
+ * A cluster node: a Raft host with one group, and a server for Redis clients.
+ */
 public final class KvNode implements AutoCloseable {
     static final String GROUP = "kv";
 
@@ -31,20 +33,17 @@ public final class KvNode implements AutoCloseable {
     private final @Nullable HttpPort http;
 
     /**
-     * What a node is started with.
-     *
-     * @param cluster the name that all nodes share
-     * @param node which of the peers this is
-     * @param peers where the nodes reach each other, this one included
-     * @param founders the nodes of the cluster's first start; one that isn't among them joins later
-     * @param storage its directory
-     * @param redis where Redis clients connect; port 0 takes a free one
-     * @param http where {@code /live}, {@code /ready} and {@code /metrics} are; null for nowhere,
-     *     and then nothing is measured
-     * @param tls between the nodes; null for plaintext, on a network that nobody else reaches
-     * @param listedPeersOnly whether nodes that aren't among {@code peers} are refused, so that one
-     *     joins only after a restart of the others
-     * @param options see {@link #options}
+     * The configuration of a node.
+     * @param cluster the cluster name, the same on all nodes
+     * @param node this node's name
+     * @param peers the Raft addresses of the nodes, including this one
+     * @param founders the initial voters; other nodes join through a membership change
+     * @param storage the node's storage
+     * @param redis the address for Redis clients; port 0 selects a free port
+     * @param http the address for {@code /live}, {@code /ready} and {@code /metrics}, or null to disable HTTP and metrics
+     * @param tls the TLS settings between nodes, or null for plaintext on a trusted network
+     * @param listedPeersOnly whether to reject nodes that are not in {@code peers}; adding a node then requires restarting the others
+     * @param options the group's options; see {@link KvNode#options(Duration)}
      */
     public record Config(
             ClusterId cluster,
@@ -57,7 +56,9 @@ public final class KvNode implements AutoCloseable {
             @Nullable TlsOptions tls,
             boolean listedPeersOnly,
             RaftOptions options) {
-        /** Without HTTP and TLS, and whoever knows the cluster's name may join. */
+        /**
+         * Creates a configuration without HTTP or TLS. Any node that knows the cluster name may connect.
+         */
         public Config(
                 ClusterId cluster,
                 NodeId node,
@@ -88,9 +89,8 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * What a group of this store needs.
-     *
-     * @throws IllegalArgumentException when the time is too short
+     * Returns the Raft options that the store requires.
+     * @throws IllegalArgumentException if the election timeout is too short
      */
     public static RaftOptions options(Duration electionTimeout) {
         return RaftOptions.defaults()
@@ -101,7 +101,8 @@ public final class KvNode implements AutoCloseable {
     }
 
     /**
-     * @throws IOException when the directory or a port can't be used; its message says why
+     * Starts a node.
+     * @throws IOException if the data directory or a port cannot be used
      */
     public static KvNode start(Config config) throws IOException {
         TlsOptions tls = config.tls();
@@ -169,7 +170,7 @@ public final class KvNode implements AutoCloseable {
         RaftGroup group = host.open(GROUP, service.founders(), store);
         KvServer server = KvServer.start(group, store, Clock.SYSTEM, service.redis());
         try {
-            // Last, since a host without its group would be called ready.
+            // Start HTTP last: a host with no open group reports itself ready.
             return new KvNode(host, group, server, meters, listen(service.http(), host, meters));
         } catch (IOException | RuntimeException e) {
             server.close();
@@ -191,17 +192,23 @@ public final class KvNode implements AutoCloseable {
         return group;
     }
 
-    /** Where Redis clients connect. */
+    /**
+     * Returns the port for Redis clients.
+     */
     public int redisPort() {
         return server.port();
     }
 
-    /** Where HTTP is answered; 0 when it isn't. */
+    /**
+     * Returns the HTTP port, or 0 if HTTP is disabled.
+     */
     public int httpPort() {
         return http == null ? 0 : http.port();
     }
 
-    /** As long as the host closes, HTTP says that it isn't ready any more. */
+    /**
+     * Stops the node. HTTP stops last, so that it reports "not ready" while the host closes.
+     */
     @Override
     public void close() throws IOException {
         server.close();

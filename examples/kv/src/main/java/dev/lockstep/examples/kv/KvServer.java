@@ -30,41 +30,40 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Serves Redis clients out of one replica of a group whose state machine is a {@link KvStore}. */
+/**
+ * Serves Redis clients from one replica of a group whose state machine is a {@link KvStore}.
+ */
 public final class KvServer implements AutoCloseable {
     /**
-     * The largest command of the log that a request or a round makes; the group must accept as
-     * much.
+     * The largest command that the server proposes. The group's payload limit must be at least this size.
      */
     public static final int MAX_COMMAND_BYTES = 2 * 1024 * 1024;
 
-    /** Leaves room for what is in the command beside the words. */
+    /**
+     * Leaves a margin for the command's encoding overhead.
+     */
     private static final int MAX_REQUEST_BYTES = MAX_COMMAND_BYTES - 64 * 1024;
 
     static final int MAX_CLIENTS = 10_000;
 
     /**
-     * Of a line that somebody types. The decoder keeps an unfinished one where nobody counts it.
+     * The limit for inline commands. It is small because the decoder buffers partial lines outside the memory budget.
      */
     private static final int MAX_LINE_BYTES = 4 * 1024;
 
     private static final int MAX_THREADS = 4;
 
     /**
-     * After so long in silence the system asks whether a client's machine is still there, as Redis
-     * has it; those that vanished would take the places of others for ever.
+     * The idle time before TCP keepalive probes, as in Redis. Without them, dead clients would count against the client limit forever.
      */
     private static final int KEEPALIVE_SECONDS = 300;
 
     private static final int MIB = 1024 * 1024;
 
     /**
-     * For clients that take no answers or leave a request unfinished; after once to twice that they
-     * are disconnected.
+     * A client that stops reading or leaves a request incomplete is disconnected after one to two of these periods.
      */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -101,12 +100,7 @@ public final class KvServer implements AutoCloseable {
         ChannelFuture bound = bootstrap.bind(address).awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException(
-                    "can't listen on "
-                            + address.getHostString()
-                            + ":"
-                            + address.getPort()
-                            + " for Redis clients: "
-                            + reason(bound.cause()));
+                    "cannot listen on " + address.getHostString() + ":" + address.getPort() + " for Redis clients: " + reason(bound.cause()));
         }
         this.listening = bound.channel();
         facts.listensOn(port());
@@ -120,10 +114,11 @@ public final class KvServer implements AutoCloseable {
     }
 
     /**
-     * @param group a replica of the group, open
-     * @param store its state machine
-     * @param address where to listen; port 0 takes a free one
-     * @throws IOException when it can't listen there
+     * Starts the server.
+     * @param group an open replica
+     * @param store that replica's state machine
+     * @param address the listen address; port 0 selects a free port
+     * @throws IOException if the address cannot be bound
      */
     public static KvServer start(
             RaftGroup group, KvStore store, Clock clock, InetSocketAddress address)
@@ -165,12 +160,16 @@ public final class KvServer implements AutoCloseable {
         }
     }
 
-    /** Where clients connect. */
+    /**
+     * Returns the port for Redis clients.
+     */
     public int port() {
         return ((InetSocketAddress) listening.localAddress()).getPort();
     }
 
-    /** Ends all connections and frees the port. The group stays open. */
+    /**
+     * Closes all connections and releases the port. The group stays open.
+     */
     @Override
     public void close() {
         ticker.close();
@@ -192,18 +191,12 @@ public final class KvServer implements AutoCloseable {
             this.channels = channels;
             this.patience = patience;
             this.store = new ReplicatedStore(facts.group(), facts.clock());
-            List<CommandSpec> specs = new ArrayList<>(KeyCommands.all());
-            specs.addAll(ConnectionCommands.all());
-            specs.addAll(ServerCommands.all());
-            specs.addAll(RaftCommands.all());
-            specs.addAll(ReplicaWait.all());
-            specs.addAll(ServerCommands.about(specs));
-            this.table = new CommandTable(specs);
+            this.table = CommandTable.create();
         }
 
         @Override
         protected void initChannel(Channel channel) {
-            // First, so that whoever fails below doesn't count for ever.
+            // Register this first, so that a failure below cannot leak a client slot.
             channel.closeFuture().addListener(closed -> facts.clients().decrementAndGet());
             if (facts.clients().incrementAndGet() > MAX_CLIENTS) {
                 byte[] error =

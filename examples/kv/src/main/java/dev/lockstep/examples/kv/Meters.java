@@ -13,7 +13,9 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 
-/** What a node measures, for Prometheus to fetch. */
+/**
+ * The node's Raft and JVM metrics, in a Prometheus registry.
+ */
 final class Meters implements AutoCloseable {
     private final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -26,7 +28,9 @@ final class Meters implements AutoCloseable {
         new ProcessorMetrics().bindTo(registry);
     }
 
-    /** For the host's builder. */
+    /**
+     * Returns the metrics sink to pass to the host's builder.
+     */
     MicrometerMetrics ofHost() {
         return ofHost;
     }
@@ -36,19 +40,21 @@ final class Meters implements AutoCloseable {
     }
 
     /**
-     * @param transport started, with TLS
+     * Adds a gauge for the certificate expiry of a started TLS transport.
      */
     void watchCertificate(NettyTransport transport) {
         Gauge.builder(
                         "lockstep.certificate.left.seconds",
                         transport,
                         of -> Duration.between(Instant.now(), of.certificateExpiry()).toSeconds())
-                .description("Until the node's certificate expires, or an intermediate one")
+                .description("Seconds until the first certificate in the node's chain expires")
                 .strongReference(true)
                 .register(registry);
     }
 
-    /** As Prometheus reads it. */
+    /**
+     * Returns all metrics in the Prometheus text format.
+     */
     String scrape() {
         return registry.scrape();
     }

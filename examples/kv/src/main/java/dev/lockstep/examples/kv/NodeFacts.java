@@ -6,7 +6,9 @@ import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What every connection of a node shares. */
+/**
+ * The state shared by all connections of a server. Thread-safe.
+ */
 final class NodeFacts {
     private final RaftGroup group;
     private final KvStore store;
@@ -49,7 +51,9 @@ final class NodeFacts {
         port = chosen;
     }
 
-    /** 0 until it is known. */
+    /**
+     * Returns the listen port, or 0 until it is bound.
+     */
     int port() {
         return port;
     }
@@ -58,17 +62,23 @@ final class NodeFacts {
         return (clock.nanoTime() - startedNanos) / 1_000_000_000L;
     }
 
-    /** Connected now. */
+    /**
+     * Returns the counter of currently connected clients.
+     */
     AtomicInteger clients() {
         return clients;
     }
 
-    /** Since the start. */
+    /**
+     * Returns the counter of connections accepted since startup.
+     */
     AtomicLong connections() {
         return connections;
     }
 
-    /** Since the start. */
+    /**
+     * Returns the counter of commands processed since startup.
+     */
     AtomicLong commands() {
         return commands;
     }

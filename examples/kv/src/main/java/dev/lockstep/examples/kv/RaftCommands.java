@@ -23,7 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The commands for whoever runs the cluster. */
+/**
+ * The {@code RAFT.*} administration commands.
+ */
 final class RaftCommands {
     private static final String ADMIN = "admin";
 
@@ -41,7 +43,8 @@ final class RaftCommands {
     private static Step status(Session session) {
         RaftGroup group = session.facts().group();
         GroupStatus status = group.status();
-        // Only a leader has more to tell; one that is still being opened would keep them waiting.
+        // Only a leader's report adds information, and a replica that is still opening would delay
+        // the reply.
         return status.role() == Role.LEADER
                 ? later(() -> group.report().thenApply(RaftCommands::describe))
                 : new Step.Answer(describe(new GroupReport(status, List.of())));
@@ -113,18 +116,20 @@ final class RaftCommands {
         if (words.size() == 1) {
             Configuration known = group.members();
             return known == null
-                    ? Step.refuse("CLUSTERDOWN this node doesn't know its group yet")
+                    ? Step.refuse("CLUSTERDOWN this node does not know the group's membership yet")
                     : new Step.Answer(describe(known));
         }
         MembershipChange change = change(words);
         return later(() -> group.changeMembers(change).thenApply(RaftCommands::describe));
     }
 
-    /** {@code ADD n4 REMOVE n1 AT 17}. */
+    /**
+     * Parses a change such as {@code ADD n4 REMOVE n1 AT 17}.
+     */
     private static MembershipChange change(Words words) {
         MembershipChange.Builder change = MembershipChange.builder();
         if (words.size() % 2 == 0) {
-            throw new Refusal("ERR syntax error: each of them is a word and a node");
+            throw new Refusal("ERR syntax error: expected pairs such as ADD <node> or AT <index>");
         }
         try {
             for (int i = 1; i < words.size(); i += 2) {
@@ -139,9 +144,7 @@ final class RaftCommands {
                     case "at" -> change.expecting(index(words.integer(i + 1)));
                     default ->
                             throw new Refusal(
-                                    "ERR syntax error: not ADD, LEARNER, PROMOTE, DEMOTE, REMOVE,"
-                                            + " REPLACE or AT: "
-                                            + words.text(i));
+                                    "ERR syntax error: expected ADD, LEARNER, PROMOTE, " + "DEMOTE, REMOVE, REPLACE or AT, got " + words.text(i));
                 }
             }
             return change.build();
@@ -151,11 +154,11 @@ final class RaftCommands {
     }
 
     /**
-     * A mistaken one must not turn into {@link MembershipChange#ANY}, and the change into another.
+     * Rejects negative indexes, which could equal {@link MembershipChange#ANY} and make the change unconditional.
      */
     private static long index(long given) {
         if (given < 0) {
-            throw new Refusal("ERR no configuration has the index " + given);
+            throw new Refusal("ERR configuration index must not be negative: " + given);
         }
         return given;
     }

@@ -1,8 +1,7 @@
 package dev.lockstep.examples.kv;
 
 /**
- * A command can't be run as it was spelled. The message is the error that Redis gives, with its
- * first word.
+ * Signals an invalid command. The message is the complete Redis error, including its error code.
  */
 final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -9,13 +9,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * WAIT: until so many nodes beside the leader hold the client's last write, or its time is over. A
- * write that was answered is on a majority of disks already, so this is for who wants it on more.
+ * Implements WAIT: polls until enough followers have persisted the client's last write, or the timeout expires. An acknowledged write is already durable on a majority, so WAIT is only needed for more copies than that.
  */
 final class ReplicaWait {
     private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-    /** What is asked for may never be, and then this goes on as long as the client is there. */
+    /**
+     * The backoff limit. If the requested count is unreachable, polling can last until the client disconnects.
+     */
     private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     private static final int NOBODY_SAID = -1;
@@ -23,14 +24,18 @@ final class ReplicaWait {
     private final Session session;
     private final long wanted;
 
-    /** By this process's clock; {@link Long#MAX_VALUE} for never. */
+    /**
+     * The timeout on the local clock, or {@link Long#MAX_VALUE} for none.
+     */
     private final long patienceNanos;
 
     private final long begunNanos = System.nanoTime();
     private long pauseNanos = MIN_PAUSE_NANOS;
     private final CompletableFuture<Reply> answer = new CompletableFuture<>();
 
-    /** How many had the write when a leader said so last; {@link #NOBODY_SAID} before. */
+    /**
+     * The last count reported by a leader, or {@link #NOBODY_SAID}.
+     */
     private volatile int copies = NOBODY_SAID;
 
     private ReplicaWait(Session session, long wanted, long patienceNanos) {
@@ -62,10 +67,9 @@ final class ReplicaWait {
         if (session.lastWrite() == Session.UNKNOWN) {
             return CompletableFuture.completedFuture(
                     Reply.failure(
-                            "OUTCOMEUNKNOWN the last write may or may not have taken effect, so no"
-                                    + " node can be said to have it"));
+                            "OUTCOMEUNKNOWN the last write may or may not have taken " + "effect, so its replicas cannot be counted"));
         }
-        if (patienceNanos != Long.MAX_VALUE) { // for a leader may take long to say nothing
+        if (patienceNanos != Long.MAX_VALUE) { // a single poll can outlast the timeout
             ScheduledFuture<?> end =
                     session.loop().schedule(this::end, patienceNanos, TimeUnit.NANOSECONDS);
             CompletableFuture<?> unused = answer.whenComplete((reply, why) -> end.cancel(false));
@@ -95,7 +99,9 @@ final class ReplicaWait {
         }
     }
 
-    /** The last time is just before the end, so that it may still count. */
+    /**
+     * Schedules the next poll. The last one runs just before the timeout, so that its result can still be used.
+     */
     private void lookAgain() {
         long leftNanos = patienceNanos - (System.nanoTime() - begunNanos) - MIN_PAUSE_NANOS;
         if (leftNanos > 0) {
@@ -114,14 +120,15 @@ final class ReplicaWait {
             answer.completeExceptionally(
                     new NotDone(
                             NotDone.Reason.NO_LEADER,
-                            "no leader said in time how many nodes hold the last write; ask"
-                                    + " again"));
+                            "no leader reported the replica count before the timeout;" + " retry WAIT"));
         } else {
             answer.complete(Reply.of(copies));
         }
     }
 
-    /** Whether this replica won't answer any more, however often it is asked. */
+    /**
+     * Returns whether the replica has stopped, so that a retry cannot succeed.
+     */
     private static boolean isFinal(Throwable why) {
         return ErrorTexts.cause(why) instanceof NotDone end
                 && (end.reason() == NotDone.Reason.HALTED || end.reason() == NotDone.Reason.CLOSED);

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs operations on the replicated state. */
 final class ReplicatedStore {
-    /** By it nothing has ended that the log still holds. */
+    /**
+     * A reader time at which no stored key has expired.
+     */
     private static final long NO_CLOCK = 0;
 
     private final RaftGroup group;
@@ -28,12 +30,9 @@ final class ReplicatedStore {
     }
 
     /**
-     * Runs them in their order, with nothing of others in between, and linearizably. Only reads:
-     * without the log, unless its time must decide. Otherwise all of them, the reads too, as one
-     * entry.
-     *
-     * @param session told of the entry that writes, if there is one, before the replies are there
-     * @return the replies as they go to the client; may be fewer, then the rest was not run
+     * Runs operations in order, atomically and linearizably. If all are reads, they bypass the log unless the result depends on log time. Otherwise all of them are proposed as one entry.
+     * @param session records the index of a write before the future completes
+     * @return the encoded replies; operations beyond the last reply were not run
      */
     CompletableFuture<List<ByteBuffer>> run(List<Operation> operations, Session session) {
         List<Read> reads =
@@ -52,7 +51,9 @@ final class ReplicatedStore {
                 .thenApply(Answers::read);
     }
 
-    /** What there is no room for in the log is read behind it, by the time that it has then. */
+    /**
+     * Runs reads as a log entry. If the reply is too large for that, repeats them as a query, now that log time has advanced.
+     */
     private CompletableFuture<Payload> throughTheLog(List<Operation> operations, List<Read> reads) {
         return propose(operations)
                 .thenApply(Stamped::answer)
@@ -71,7 +72,9 @@ final class ReplicatedStore {
         return group.proposeStamped(new Request.Batch(operations).toPayload());
     }
 
-    /** WAIT asks for the last write; what only looks says nothing of that. */
+    /**
+     * Records a write's outcome for WAIT. Reads that go through the log are not recorded.
+     */
     private static void tell(
             Session session, @Nullable Stamped stamped, @Nullable Throwable failure) {
         if (stamped != null) {

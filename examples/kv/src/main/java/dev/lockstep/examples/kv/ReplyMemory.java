@@ -9,23 +9,22 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What the replies to all clients take together, from when they are made until the sockets have
- * taken them. Each client's are bounded, but a few dozen that ask for much and read nothing could
- * take all memory. For any thread.
+ * Limits the total memory of replies not yet written to a socket. Each client has its own limit, but a few dozen clients that read nothing could still exhaust memory. Thread-safe.
  *
- * <p>A large reply gets at most half of what is left. So those who fill the memory with such are
- * refused long before it is full, and the others still get theirs.
+ * <p>A large reply may use at most half of the remaining budget. Large replies are therefore rejected well before the budget is exhausted, and other clients are still served.
  */
 final class ReplyMemory {
     /**
-     * Replies up to this length are never refused; when it is full, a client gets one at a time.
+     * Replies up to this size are never rejected. When the budget is exhausted, each client gets one at a time.
      */
     private static final int SMALL_BYTES = 64 * 1024;
 
     private static final String NO_ROOM =
-            "there is no room for so large a reply beside those that clients haven't read yet";
+            "not enough memory for a reply of this size until clients read their " + "pending replies";
 
-    /** For a reply that was to be made without the cluster. */
+    /**
+     * The error that replaces a locally computed reply.
+     */
     static final String REFUSAL = "OVERLOADED nothing was done: " + NO_ROOM;
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
@@ -34,9 +33,8 @@ final class ReplyMemory {
     private final AtomicLong usedBytes = new AtomicLong();
 
     /**
-     * Replies of the cluster that are counted.
-     *
-     * @param bytes how many they are
+     * Replies whose memory has been reserved.
+     * @param bytes their total size
      */
     record Taken(List<ByteBuffer> replies, long bytes) {}
 
@@ -44,7 +42,9 @@ final class ReplyMemory {
         this.maxBytes = maxBytes;
     }
 
-    /** A quarter of the heap; the replies are outside of it, where there is as much room. */
+    /**
+     * Creates a budget of a quarter of the maximum heap size. Replies use direct memory, whose limit defaults to the heap's.
+     */
     static ReplyMemory ofHeap() {
         return new ReplyMemory(Runtime.getRuntime().maxMemory() / 4);
     }
@@ -61,17 +61,18 @@ final class ReplyMemory {
         return bytes <= SMALL_BYTES || bytes <= (maxBytes - usedBytes.get()) / 2;
     }
 
-    /** Counts replies that have been made; less than nothing when they are gone. */
+    /**
+     * Adds to the memory in use; a negative value releases memory.
+     */
     void add(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
     /**
-     * Counts the cluster's replies, before they go on to the client's event loop.
-     *
-     * @param afterWrites whether something may have changed before they were made
-     * @throws NotDone when they don't fit, and are to be dropped
-     * @throws OutcomeUnknown the same after writes
+     * Reserves memory for replies before they are passed to the client's event loop.
+     * @param afterWrites whether the operations may have changed the state
+     * @throws NotDone if the replies to reads do not fit and must be dropped
+     * @throws OutcomeUnknown if the replies do not fit and {@code afterWrites} is true
      */
     Taken take(List<ByteBuffer> replies, boolean afterWrites) {
         long bytes = 0;

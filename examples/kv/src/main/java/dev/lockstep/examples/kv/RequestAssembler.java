@@ -24,24 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes requests of what Netty's Redis decoder reads.
+ * Assembles requests from the output of Netty's Redis decoder.
  *
- * <p>Netty's own aggregators fail on a request that is too large, and the connection with it. Here
- * its bytes are dropped as they come, it gets its error, and the connection goes on.
+ * <p>Netty's aggregators fail the connection on an oversized request. This class discards the request's bytes as they arrive and reports an error, and the connection stays usable.
  *
- * <p>A request that was begun takes memory, so it takes no more than has come of it, and who leaves
- * it unfinished is disconnected.
+ * <p>A partial request uses memory only in proportion to the bytes received. A client that does not complete its request in time is disconnected.
  */
 final class RequestAssembler extends MessageToMessageDecoder<RedisMessage> {
-    /** As many words as Redis takes. */
+    /**
+     * The same argument limit as Redis.
+     */
     private static final int MAX_WORDS = 1024 * 1024;
 
     private static final Logger log = LoggerFactory.getLogger(RequestAssembler.class);
     private static final byte[] NO_WORD = {};
 
     /**
-     * Any web page can have a browser send a POST here, whose body would be taken for lines that
-     * somebody types. Its head gives it away, as in Redis.
+     * Any web page can make a browser POST to this port, and the body would be run as inline commands. As in Redis, these tokens identify such a request before its body.
      */
     private static final Set<String> HTTP_WORDS = Set.of("post", "host:");
 
@@ -53,13 +52,17 @@ final class RequestAssembler extends MessageToMessageDecoder<RedisMessage> {
     private long requestBytes;
     private @Nullable String refusal;
 
-    /** Grows to {@link #wordLength} as the bytes come: a length alone costs a client nothing. */
+    /**
+     * Grows to {@link #wordLength} as bytes arrive, so that a client cannot allocate memory just by declaring a length.
+     */
     private byte[] word = NO_WORD;
 
     private int wordBytes;
     private int wordLength;
 
-    /** This request was unfinished when the client had got no answer for a while. */
+    /**
+     * Whether the current request was already incomplete at an earlier idle event.
+     */
     private boolean late;
 
     private boolean broken;
@@ -86,15 +89,17 @@ final class RequestAssembler extends MessageToMessageDecoder<RedisMessage> {
         super.channelInactive(context);
     }
 
-    /** Whose requests wait isn't read from, and can't finish the next one. */
+    /**
+     * Disconnects a client with a stalled request, unless the server itself has paused reading.
+     */
     @Override
-    @SuppressWarnings("FutureReturnValueIgnored") // there is nobody left to tell
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof IdleStateEvent
                 && missingWords > 0
                 && context.channel().config().isAutoRead()) {
             if (late) {
-                log.info("{} left a request unfinished", context.channel().remoteAddress());
+                log.info("Disconnecting {}: timed out waiting for the rest of its request", context.channel().remoteAddress());
                 context.close();
             }
             late = true;
@@ -128,7 +133,7 @@ final class RequestAssembler extends MessageToMessageDecoder<RedisMessage> {
     private void begin(long count, List<Object> out) {
         if (count > MAX_WORDS) {
             breakOff("invalid multibulk length", out);
-        } else if (count > 0) { // Redis answers nothing to an empty request
+        } else if (count > 0) { // Redis does not reply to an empty request
             missingWords = count;
             requestBytes = 0;
             refusal = null;

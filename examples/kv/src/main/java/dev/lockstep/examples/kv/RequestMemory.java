@@ -3,13 +3,11 @@ package dev.lockstep.examples.kv;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What the requests of all clients take together, as long as they are unfinished or wait. Each
- * client has a bound of its own, but thousands of them at once could take all memory. For any
- * thread.
+ * Limits the total memory of partial and queued requests. Each client has its own limit, but thousands of clients could still exhaust memory. Thread-safe.
  */
 final class RequestMemory {
     static final String FULL =
-            "OVERLOADED nothing was done: the requests of all clients take too much memory";
+            "OVERLOADED nothing was done: pending requests have reached the memory limit";
 
     private final long maxBytes;
     private final AtomicLong usedBytes = new AtomicLong();
@@ -18,7 +16,9 @@ final class RequestMemory {
         this.maxBytes = maxBytes;
     }
 
-    /** A quarter of the heap. */
+    /**
+     * Creates a budget of a quarter of the maximum heap size.
+     */
     static RequestMemory ofHeap() {
         return new RequestMemory(Runtime.getRuntime().maxMemory() / 4);
     }
@@ -31,11 +31,15 @@ final class RequestMemory {
         return usedBytes.get();
     }
 
-    /** One client's part of it; for one thread. */
+    /**
+     * One client's share of the budget. Not thread-safe.
+     */
     final class Share {
         private long bytes;
 
-        /** Tells how much it is from now on. */
+        /**
+         * Sets the number of bytes that this share uses.
+         */
         void set(long now) {
             if (now != bytes) {
                 usedBytes.addAndGet(now - bytes);

@@ -12,15 +12,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The requests of one connection that are under way together, and how far they are answered.
+ * The requests of one connection that are in flight together, and how many of them have been answered.
  *
- * <p>A step that ends the connection, or asks this replica itself, is the last one of its round.
+ * <p>A deferred step, or one that closes the connection, is always the last in its batch.
  */
 final class Round {
     private final List<Step> steps = new ArrayList<>();
     private int answered;
 
-    /** The cluster was asked, so if it is asked again there was no room for all replies. */
+    /**
+     * Whether the batch was submitted before. It is submitted again only if some operations got no reply.
+     */
     private boolean asked;
 
     void add(Step step) {
@@ -48,10 +50,8 @@ final class Round {
     }
 
     /**
-     * Appends all replies that are known, in the order of the requests.
-     *
-     * @param replies to what {@link #ask} asked last; maybe not to all of it, then the rest is
-     *     asked again
+     * Appends all available replies in request order.
+     * @param replies the result of the last {@link #ask}; operations without a reply are submitted again
      */
     void answer(List<ByteBuffer> replies, ByteBuf out) {
         Iterator<ByteBuffer> next = replies.iterator();
@@ -70,7 +70,9 @@ final class Round {
         }
     }
 
-    /** Asks for what comes next and isn't known here. */
+    /**
+     * Submits the remaining operations or, if none remain, the deferred step.
+     */
     CompletableFuture<ReplyMemory.Taken> ask(ReplicatedStore store, Session session) {
         ReplyMemory memory = session.facts().replies();
         List<Operation> operations = nextOperations();
@@ -84,7 +86,7 @@ final class Round {
     }
 
     /**
-     * All that are left; only the reads that come first when there was no room for their replies.
+     * Returns the remaining operations. If the previous attempt stopped at a read, returns only the leading reads, because a query has a higher reply limit.
      */
     private List<Operation> nextOperations() {
         boolean onlyReads =
@@ -104,7 +106,9 @@ final class Round {
         return operations;
     }
 
-    /** Answers all that isn't known with that error. */
+    /**
+     * Replies with the error to every step that has no reply yet.
+     */
     void fail(String error, ByteBuf out) {
         answer(List.of(), out);
         while (!isAnswered()) {

@@ -24,19 +24,18 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The server's process: reads its options, runs until it is told to stop, says in one line what it
- * can't do.
+ * The server's entry point. Parses the options and runs a node until it is stopped. Startup errors are reported in one line.
  */
 @Command(
         name = "server",
-        description = "One node of a replicated key-value store that speaks the Redis protocol.",
+        description = "Runs one node of a replicated key-value store that uses the Redis protocol.",
         versionProvider = Version.class,
         mixinStandardHelpOptions = true,
         sortOptions = false,
         footer = {
             "",
             "Options override variables such as LOCKSTEP_NODE, which override the file.",
-            "Exits with 0 or 143 when it is told to stop, 1 when it can't run, 2 for a wrong option."
+            "Exit codes: 0 or 143 after a normal shutdown, 1 on failure, 2 for invalid options."
         })
 public final class Server implements Callable<Integer> {
     private static final Logger log = LoggerFactory.getLogger(Server.class);
@@ -46,45 +45,45 @@ public final class Server implements Callable<Integer> {
             names = "--config",
             paramLabel = "FILE",
             description = "A properties file with these options or any Lockstep configuration key.")
-    @SuppressWarnings("UnusedVariable") // configFile reads it, ahead of the others
+    @SuppressWarnings("UnusedVariable") // read by configFile before the other options
     private Path config = Path.of("");
 
     @Option(
             names = "--founders",
             split = ",",
             paramLabel = "NODE",
-            description = "The nodes of the cluster's first start; all peers unless told.")
+            description = "The initial voters of a new cluster (all peers).")
     private List<String> founders = new ArrayList<>();
 
     @Option(
             names = "--redis-port",
             defaultValue = "6379",
-            description = "Where clients connect (${DEFAULT-VALUE}).")
+            description = "The port for Redis clients (${DEFAULT-VALUE}).")
     private int redisPort;
 
     @Option(
             names = "--bind",
             defaultValue = "127.0.0.1",
-            description = "The address for clients (${DEFAULT-VALUE}).")
+            description = "The listen address for Redis clients (${DEFAULT-VALUE}).")
     private String bind = "";
 
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
-            description = "Where /live, /ready and /metrics are; nowhere unless told.")
+            description = "The HTTP port for /live, /ready and /metrics (disabled).")
     private @Nullable Integer httpPort;
 
     @Option(
             names = "--http-bind",
             defaultValue = "127.0.0.1",
             paramLabel = "ADDRESS",
-            description = "The address for them (${DEFAULT-VALUE}).")
+            description = "The listen address for HTTP (${DEFAULT-VALUE}).")
     private String httpBind = "";
 
     @Option(
             names = "--exit-with-stdin",
-            fallbackValue = "true", // though the file of options has said so already
-            description = "Stop when standard input ends, as when the parent dies.")
+            fallbackValue = "true", // do not toggle a value from the config file
+            description = "Stop when standard input closes, as when the parent process exits.")
     private boolean exitsWithStdin;
 
     @Spec private CommandSpec spec = CommandSpec.create();
@@ -93,7 +92,9 @@ public final class Server implements Callable<Integer> {
         System.exit(run(new PrintWriter(System.err, true, Charset.defaultCharset()), args));
     }
 
-    /** Runs until the end, and returns the exit code. */
+    /**
+     * Runs the server until it stops and returns the exit code.
+     */
     static int run(PrintWriter errors, String... args) {
         return run(errors, System.getenv(), args);
     }
@@ -150,7 +151,7 @@ public final class Server implements Callable<Integer> {
         if (failure instanceof FileSystemException refused) {
             String reason = refused.getReason();
             String why = reason == null ? refused.getClass().getSimpleName() : reason;
-            return "can't use " + refused.getFile() + ": " + why;
+            return "cannot use " + refused.getFile() + ": " + why;
         }
         boolean isExplained =
                 failure instanceof IOException
@@ -178,32 +179,32 @@ public final class Server implements Callable<Integer> {
         NodeId node = host.node();
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(node, running), "shutdown"));
         log.info(
-                "{} of cluster {} takes Redis clients on {}:{}, data in {}",
+                "Node {} of cluster {} is listening for Redis clients on {}:{}, data in {}",
                 node,
                 host.cluster(),
                 bind,
                 running.redisPort(),
                 host.directory());
         if (httpPort != null) {
-            log.info("{} answers HTTP on {}:{}", node, httpBind, running.httpPort());
+            log.info("Node {} is listening for HTTP on {}:{}", node, httpBind, running.httpPort());
         }
         if (exitsWithStdin) {
             while (System.in.read() >= 0) {
-                // What is typed means nothing; only the end does.
+                // Discard input until the end of the stream.
             }
             return CommandLine.ExitCode.OK;
         }
-        Thread.currentThread().join(); // for ever: a signal ends the process
+        Thread.currentThread().join(); // blocks until a signal ends the process
         return CommandLine.ExitCode.OK;
     }
 
     private static void stop(NodeId node, KvNode running) {
-        log.info("{} stops", node);
+        log.info("Stopping node {}", node);
         try {
             running.close();
         } catch (IOException e) {
             log.warn(
-                    "{} didn't stop well, which loses nothing that was acknowledged: {}",
+                    "Node {} did not shut down cleanly; no acknowledged write is lost: {}",
                     node,
                     e.toString());
         }
@@ -218,7 +219,7 @@ public final class Server implements Callable<Integer> {
         for (NodeId founder : named) {
             if (!known.contains(founder)) {
                 throw new IllegalArgumentException(
-                        "--founders names " + founder + ", and --peers doesn't");
+                        "--founders includes " + founder + ", which is not in --peers");
             }
         }
         return named;
@@ -232,7 +233,7 @@ public final class Server implements Callable<Integer> {
         }
         InetSocketAddress address = new InetSocketAddress(host, port);
         if (address.isUnresolved()) {
-            throw new IllegalArgumentException(hostOption + " can't be resolved: " + host);
+            throw new IllegalArgumentException(hostOption + " cannot be resolved: " + host);
         }
         return address;
     }

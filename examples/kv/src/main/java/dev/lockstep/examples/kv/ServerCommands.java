@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The commands that tell of this node. They ask no other node, so they work without a quorum too.
+ * Commands that describe this node. They contact no other node, so they work without a quorum.
  */
 final class ServerCommands {
     private static final String ADMIN = "admin";
 
-    /** What clients ask for: redis-benchmark the first two, before it begins. */
+    /**
+     * Settings that clients query. redis-benchmark reads the first two at startup.
+     */
     private static final Map<String, String> SETTINGS =
             new TreeMap<>(
                     Map.of(
@@ -28,7 +30,9 @@ final class ServerCommands {
                             "proto-max-bulk-len", Integer.toString(KvStore.MAX_VALUE_BYTES),
                             "timeout", "0"));
 
-    /** Each setting is compared with all of them, while other clients of the same loop wait. */
+    /**
+     * Limits the time spent on matching, which blocks other clients on the same event loop.
+     */
     private static final int MOST_PATTERN_BYTES = 256;
 
     private ServerCommands() {}
@@ -39,7 +43,9 @@ final class ServerCommands {
                 CommandSpec.of("config|get", -3, ADMIN, (words, session) -> configGet(words)));
     }
 
-    /** COMMAND tells of all commands, so it needs their list. */
+    /**
+     * Returns COMMAND and its subcommands, which describe the given commands.
+     */
     static List<CommandSpec> about(Collection<CommandSpec> known) {
         long count = known.stream().filter(spec -> !isSub(spec)).count();
         Reply list =
@@ -55,8 +61,7 @@ final class ServerCommands {
                         2,
                         ADMIN,
                         (words, session) -> new Step.Answer(Reply.of(count))),
-                // redis-cli asks for it at its start, for hints while one types, and is content
-                // with none.
+                // redis-cli requests this at startup for its hints, and accepts an empty list.
                 CommandSpec.of(
                         "command|docs",
                         -2,
@@ -94,9 +99,7 @@ final class ServerCommands {
             patternBytes += words.bytes(i).size();
             if (patternBytes > MOST_PATTERN_BYTES) {
                 throw new Refusal(
-                        "ERR the patterns of CONFIG GET have at most "
-                                + MOST_PATTERN_BYTES
-                                + " bytes together");
+                        "ERR CONFIG GET patterns exceed maximum allowed size (" + MOST_PATTERN_BYTES + " bytes in total)");
             }
             Glob glob = new Glob(Payload.of(words.lower(i)));
             SETTINGS.forEach(

@@ -45,7 +45,7 @@ final class ServerConfig implements IDefaultValueProvider {
         try {
             properties.load(new StringReader(Files.readString(file).replaceFirst("^\\uFEFF", "")));
         } catch (IOException | IllegalArgumentException e) {
-            throw new IOException("can't read " + file + " as UTF-8 properties: " + e, e);
+            throw new IOException("cannot read " + file + " as UTF-8 properties: " + e, e);
         }
         Map<String, String> values = new TreeMap<>();
         properties

@@ -4,8 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What the server remembers of one client. Used on its connection's event loop only, where nothing
- * else is said.
+ * The state of one client. Confined to the connection's event loop unless noted otherwise.
  */
 final class Session {
     static final long UNKNOWN = -1;
@@ -15,13 +14,15 @@ final class Session {
     private final ScheduledExecutorService loop;
     private Payload name = Payload.EMPTY;
 
-    /** Written by the thread that answers, before the answer is; read for a later request. */
+    /**
+     * Written by the thread that completes a write, before the reply is sent. Read by later requests.
+     */
     private volatile long lastWrite;
 
     private volatile boolean ended;
 
     /**
-     * @param loop its connection's event loop
+     * @param loop the connection's event loop
      */
     Session(long id, NodeFacts facts, ScheduledExecutorService loop) {
         this.id = id;
@@ -42,8 +43,7 @@ final class Session {
     }
 
     /**
-     * The index of the last entry that this client's requests made; 0 without any, {@link #UNKNOWN}
-     * when nobody knows whether there is one.
+     * Returns the log index of the client's last write: 0 if there was none, or {@link #UNKNOWN} if its outcome is unknown.
      */
     long lastWrite() {
         return lastWrite;
@@ -57,7 +57,9 @@ final class Session {
         lastWrite = UNKNOWN;
     }
 
-    /** Whether the client has gone; any thread may ask. */
+    /**
+     * Returns whether the client has disconnected. Callable from any thread.
+     */
     boolean hasEnded() {
         return ended;
     }
@@ -66,13 +68,16 @@ final class Session {
         ended = true;
     }
 
-    /** Empty when the client gave none. */
+    /**
+     * Returns the client's name, which is empty until set.
+     */
     Payload name() {
         return name;
     }
 
     /**
-     * @throws Refusal when it would break the lists that operators read
+     * Sets the client's name.
+     * @throws Refusal if it contains spaces or special characters, which would break client listings
      */
     void rename(Payload wanted) {
         for (int i = 0; i < wanted.size(); i++) {

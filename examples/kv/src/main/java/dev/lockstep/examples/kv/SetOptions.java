@@ -5,7 +5,9 @@ import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.SetAnswer;
 import dev.lockstep.examples.kv.store.Write;
 
-/** SET's options, of which each is given at most once: EX or PX or KEEPTTL, NX or XX, GET. */
+/**
+ * Parses the options of SET: {@code [EX seconds | PX millis | KEEPTTL] [NX | XX] [GET]}.
+ */
 final class SetOptions {
     private static final long SECOND = 1000;
 
@@ -33,7 +35,9 @@ final class SetOptions {
                 options.answer);
     }
 
-    /** Takes the option at {@code i}, and returns how many words belong to it. */
+    /**
+     * Parses the option at {@code i} and returns the number of values that follow it.
+     */
     private int take(int i) {
         boolean hasValue = i + 1 < words.size();
         boolean hasLifetime = keeps || lifetimeAt > 0;
@@ -67,7 +71,9 @@ final class SetOptions {
         }
     }
 
-    /** Read last: Redis looks at the number only when the syntax is right. */
+    /**
+     * Called last, because Redis reports syntax errors before an invalid number.
+     */
     private long lifetimeMillis() {
         if (lifetimeAt == 0) {
             return keeps ? Write.Set.AS_BEFORE : Write.Set.FOREVER;

@@ -5,18 +5,28 @@ import dev.lockstep.examples.kv.store.Reply;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** What a command asks of the server. */
+/**
+ * The action that the server takes for a parsed command.
+ */
 sealed interface Step {
-    /** This node knows the answer. */
+    /**
+     * Sends a reply that is already known.
+     */
     record Answer(Reply reply) implements Step {}
 
-    /** The replicated state is asked. */
+    /**
+     * Runs an operation on the replicated state.
+     */
     record Run(Operation operation) implements Step {}
 
-    /** This replica is asked, once all before it is answered. */
+    /**
+     * Makes an asynchronous call once all earlier steps have been answered.
+     */
     record Later(Supplier<CompletableFuture<Reply>> question) implements Step {}
 
-    /** The answer is the last one; the connection ends. */
+    /**
+     * Sends a final reply and closes the connection.
+     */
     record Close(Reply reply) implements Step {}
 
     static Step ok() {

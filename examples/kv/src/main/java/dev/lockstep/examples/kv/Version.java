@@ -2,7 +2,9 @@ package dev.lockstep.examples.kv;
 
 import picocli.CommandLine.IVersionProvider;
 
-/** Which build this is, out of the jar's manifest. */
+/**
+ * Reads the server's version from the jar manifest.
+ */
 final class Version implements IVersionProvider {
     static String text() {
         String version = Version.class.getPackage().getImplementationVersion();

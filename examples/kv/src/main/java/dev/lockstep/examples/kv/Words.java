@@ -9,15 +9,18 @@ import java.util.Locale;
 import java.util.OptionalLong;
 
 /**
- * A command as the client spelled it.
- *
- * @param all its name and its arguments; at least the name
+ * A command as the client sent it.
+ * @param all the command name followed by its arguments; never empty
  */
 record Words(List<Payload> all) {
-    /** What a word costs beside its bytes in the log, at least. */
+    /**
+     * The minimum overhead of an argument in the log.
+     */
     static final int WORD_BYTES = 8;
 
-    /** The same in memory: two objects and a place in the list. */
+    /**
+     * The overhead of an argument in memory: two objects and a list slot.
+     */
     static final int HELD_WORD_BYTES = 56;
 
     Words {
@@ -45,9 +48,8 @@ record Words(List<Payload> all) {
     }
 
     /**
-     * What words take in memory.
-     *
-     * @param weightBytes what they take in the log
+     * Estimates the memory that arguments use.
+     * @param weightBytes their size in the log
      */
     static long heldBytes(long weightBytes, int words) {
         return weightBytes + (long) words * (HELD_WORD_BYTES - WORD_BYTES);
@@ -77,13 +79,16 @@ record Words(List<Payload> all) {
         return Key.of(bytes(at));
     }
 
-    /** All words from {@code first} on, as keys. */
+    /**
+     * Returns the arguments from position {@code first} onward as keys.
+     */
     List<Key> keys(int first) {
         return all.subList(first, size()).stream().map(Key::of).toList();
     }
 
     /**
-     * @throws Refusal when the word isn't there or is none
+     * Parses an argument as an integer.
+     * @throws Refusal if it is not a valid 64-bit integer
      */
     long integer(int at) {
         OptionalLong value = Integers.parse(bytes(at));

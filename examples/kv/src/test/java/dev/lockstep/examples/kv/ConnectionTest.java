@@ -28,7 +28,7 @@ class ConnectionTest {
         channel.pipeline()
                 .addLast(
                         new Connection(
-                                new CommandTable(KeyCommands.all()),
+                                CommandTable.create(),
                                 new ReplicatedStore(group, clock),
                                 new Session(1, facts, channel.eventLoop()),
                                 MAX_ROUND_BYTES));

@@ -214,7 +214,7 @@ public final class DirectGroup implements RaftGroup {
     @Override
     public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
         return CompletableFuture.failedFuture(
-                new NotDone(NotDone.Reason.REFUSED, "there is nobody else"));
+                new NotDone(NotDone.Reason.REFUSED, "there are no other members"));
     }
 
     @Override
@@ -226,7 +226,7 @@ public final class DirectGroup implements RaftGroup {
     @Override
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
         return CompletableFuture.failedFuture(
-                new NotDone(NotDone.Reason.REFUSED, "there is nobody else"));
+                new NotDone(NotDone.Reason.REFUSED, "there are no other members"));
     }
 
     @Override

@@ -108,7 +108,7 @@ class HttpPortTest {
                                     throw new IllegalStateException("a gauge is broken");
                                 }),
                         LIFETIME);
-        assertThat(get("/metrics")).startsWith("HTTP/1.1 500 ").contains("the log says why");
+        assertThat(get("/metrics")).startsWith("HTTP/1.1 500 ").contains("see the server log");
         assertThat(get("/live")).startsWith("HTTP/1.1 200 ");
     }
 
@@ -231,7 +231,7 @@ class HttpPortTest {
     void aPortThatIsTakenIsSaid() {
         assertThatThrownBy(() -> start(http.port(), LIFETIME))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("can't listen on")
+                .hasMessageContaining("cannot listen on")
                 .hasMessageContaining("for HTTP");
     }
 }

@@ -28,7 +28,7 @@ class ServerOptionsTest {
         assertRefuses(2, "--http-port must be 0 to 65535", with("--http-port=-1"));
         assertRefuses(
                 2,
-                "--http-bind can't be resolved",
+                "--http-bind cannot be resolved",
                 "--cluster=demo",
                 "--node=n1",
                 "--peers=n1=127.0.0.1:1",
@@ -66,11 +66,11 @@ class ServerOptionsTest {
         String elsewhere = "--peers=n1=127.0.0.1:1,n2=10.0.0.1:7000";
         assertRefuses(2, "n2=10.0.0.1:7000 isn't on this machine", with(data, elsewhere));
         assertRefuses(2, "isn't on this machine", with(data, "--peers=n1=no such host:1"));
-        assertRefuses(1, "can't use ", with(data, "--peers=n1=[::1]:1,n2=localhost:2"));
-        assertRefuses(1, "can't use ", with(data, elsewhere, "--plaintext"));
+        assertRefuses(1, "cannot use ", with(data, "--peers=n1=[::1]:1,n2=localhost:2"));
+        assertRefuses(1, "cannot use ", with(data, elsewhere, "--plaintext"));
         Path config = Files.writeString(directory.resolve("config"), "plaintext=true\n");
-        assertRefuses(1, "can't use ", with(data, elsewhere, "--config=" + config));
-        assertRefuses(1, "can't use ", with(data, elsewhere, "--config=" + config, "--plaintext"));
+        assertRefuses(1, "cannot use ", with(data, elsewhere, "--config=" + config));
+        assertRefuses(1, "cannot use ", with(data, elsewhere, "--config=" + config, "--plaintext"));
         assertRefuses(
                 2,
                 "exclude each other",
@@ -80,7 +80,7 @@ class ServerOptionsTest {
     @Test
     void theConfigFileIsCheckedToo(@TempDir Path directory) throws IOException {
         Path config = directory.resolve("server.properties");
-        assertRefuses(2, "can't read " + config, "--config=" + config);
+        assertRefuses(2, "cannot read " + config, "--config=" + config);
         Files.writeString(config, "redis-prot=1\n");
         assertRefuses(2, "unknown option: redis-prot", "--config", config.toString());
         Files.writeString(

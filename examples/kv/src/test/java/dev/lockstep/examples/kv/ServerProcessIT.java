@@ -83,7 +83,7 @@ class ServerProcessIT {
         connect().close();
         assertThat(failureOf(options())).contains("DIRECTORY_LOCKED");
         assertThat(failureOf(options("--data=" + directory.resolve("other"))))
-                .contains("can't listen");
+                .contains("cannot listen");
         assertThat(failureOf(options("--data=/proc/nowhere"))).contains("/proc/nowhere");
     }
 

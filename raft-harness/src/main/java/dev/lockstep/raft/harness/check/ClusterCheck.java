@@ -5,15 +5,16 @@ import dev.lockstep.raft.harness.process.ServerNode;
 import dev.lockstep.raft.harness.workload.Load;
 import java.util.List;
 
-/** All checks. */
+/**
+ * Runs all consistency checks at the end of a test.
+ */
 public final class ClusterCheck {
     private ClusterCheck() {}
 
     /**
-     * Ends the load, and holds what it remembers against what these nodes say.
-     *
-     * @return the state that they all hold
-     * @throws AssertionError when a client or a check saw what must not be
+     * Stops the load and checks its history against the given nodes.
+     * @return the state on which all nodes agree
+     * @throws AssertionError if a client or a check found a violation
      */
     public static StateDigest endOf(Load load, List<ServerNode> nodes) throws InterruptedException {
         load.stop();

@@ -5,14 +5,15 @@ import dev.lockstep.raft.harness.process.ServerNode;
 import dev.lockstep.raft.harness.workload.CounterHistory;
 import java.util.List;
 
-/** No acknowledged increment is lost, and none took effect twice. */
+/**
+ * Checks that no acknowledged increment was lost or applied twice.
+ */
 public final class CounterCheck {
     private CounterCheck() {}
 
     /**
-     * Reads linearizably through each of the nodes. Nobody may count meanwhile.
-     *
-     * @throws AssertionError when the counter can't be explained
+     * Reads the counter linearizably through each node. Increments must have stopped.
+     * @throws AssertionError if the value is inconsistent with the history
      */
     public static void through(List<ServerNode> nodes, CounterHistory history)
             throws InterruptedException {
@@ -25,7 +26,7 @@ public final class CounterCheck {
                 if (value < least || value > most) {
                     throw new AssertionError(
                             String.format(
-                                    "the counter is %d through %s; %d increments were acknowledged, up to %d, and %d are unknown",
+                                    "the counter is %d through %s; %d increments were " + "acknowledged (highest reply %d) and %d have an " + "unknown outcome",
                                     value,
                                     node,
                                     history.acknowledged(),

@@ -10,24 +10,25 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Replicas that have applied the same commands hold the same. */
+/**
+ * Checks that replicas at the same applied index have the same state.
+ */
 public final class ReplicaCheck {
     private final Map<Long, String> hashes = new HashMap<>();
 
     private ReplicaCheck() {}
 
     /**
-     * Waits until all replicas have applied the same, which they do once nobody writes.
-     *
-     * @return their state
-     * @throws AssertionError when two differ at the same index, at any time
+     * Waits until all replicas have applied the same index. Writes must have stopped.
+     * @return their common state
+     * @throws AssertionError if two replicas ever report different states for the same index
      */
     public static StateDigest awaitEqual(List<ServerNode> nodes) throws InterruptedException {
         ReplicaCheck check = new ReplicaCheck();
         List<StateDigest> last = new ArrayList<>();
         return Patience.await(
                 Patience.DEFAULT,
-                () -> "the replicas don't reach the same index: " + last,
+                () -> "the replicas did not reach the same index: " + last,
                 () -> {
                     last.clear();
                     for (ServerNode node : nodes) {

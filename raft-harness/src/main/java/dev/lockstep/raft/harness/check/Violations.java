@@ -3,7 +3,9 @@ package dev.lockstep.raft.harness.check;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What was seen and must not be; the first few are kept in words. */
+/**
+ * Counts violations and keeps the first few messages.
+ */
 final class Violations {
     private static final int KEPT = 10;
 
@@ -18,7 +20,7 @@ final class Violations {
     }
 
     /**
-     * @throws AssertionError when there are any
+     * Throws an {@link AssertionError} if any violation was recorded.
      */
     void throwIfAny() {
         if (count > 0) {

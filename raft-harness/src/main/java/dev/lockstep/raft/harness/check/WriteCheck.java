@@ -7,8 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads every key that was ever written: what was acknowledged is there, what failed is not, and
- * what is unknown is there whole or not at all.
+ * Checks every written key. Acknowledged writes must be present, rejected writes absent, and writes with an unknown outcome either intact or absent.
  */
 public final class WriteCheck {
     private static final int KEYS_PER_READ = 500;
@@ -21,9 +20,8 @@ public final class WriteCheck {
     }
 
     /**
-     * Reads linearizably through each of the nodes. Nobody may write meanwhile.
-     *
-     * @throws AssertionError when one lies
+     * Reads all keys linearizably through each node. Writes must have stopped.
+     * @throws AssertionError if a value is inconsistent with the history
      */
     public static void through(List<ServerNode> nodes, WriteHistory history)
             throws InterruptedException {
@@ -51,7 +49,7 @@ public final class WriteCheck {
                 history.failed(),
                 (key, value) -> {
                     if (value != null) {
-                        violations.add(node + ": surely failed " + key + " holds " + value);
+                        violations.add(node + ": rejected " + key + " holds " + value);
                     }
                 });
         readAll(

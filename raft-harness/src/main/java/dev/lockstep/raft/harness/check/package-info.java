@@ -1,4 +1,6 @@
-/** Judges what a workload remembers against what the cluster holds. */
+/**
+ * Checks a workload's history against the cluster's state. Runs on the test thread.
+ */
 @NullMarked
 package dev.lockstep.raft.harness.check;
 

@@ -15,13 +15,14 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
- * A client of one node. It connects when it is first used, and again after its connection was lost;
- * it never sends a command twice by itself, so each has one {@link Outcome}.
+ * A client of one node. It connects on first use and reconnects after a connection loss. {@link #run} never retries, so each command has exactly one {@link Outcome}.
  *
- * <p>Used by one thread at a time; only {@link #close} may come from another.
+ * <p>Not thread-safe, except that any thread may call {@link #close}.
  */
 public final class NodeClient implements AutoCloseable {
-    /** Longer than a server lets a proposal wait, so that it is the server that gives up. */
+    /**
+     * Longer than the server's proposal timeout, so that the server times out first.
+     */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
 
     private static final Set<String> NOT_DONE =
@@ -42,23 +43,23 @@ public final class NodeClient implements AutoCloseable {
         this.port = port;
     }
 
-    /** The node that it asks. */
+    /**
+     * Returns the node's name.
+     */
     public String node() {
         return node;
     }
 
     /**
      * Runs one command.
-     *
-     * @throws JedisDataException when the server refuses the command for itself, which is a bug
-     *     here
+     * @throws JedisDataException if the server rejects the command as invalid, which is a bug in the test
      */
     public <T> Outcome<T> run(Function<Jedis, T> command) {
         Jedis connected;
         try {
             connected = connect();
         } catch (JedisConnectionException e) {
-            return new Outcome.NotDone<>("it was never sent: " + e.getMessage());
+            return new Outcome.NotDone<>("the command was not sent: " + e.getMessage());
         }
         try {
             return new Outcome.Done<>(command.apply(connected));
@@ -82,15 +83,19 @@ public final class NodeClient implements AutoCloseable {
         throw error;
     }
 
-    /** Runs a command that only reads, again and again until it is done. */
+    /**
+     * Retries a read-only command until it succeeds.
+     */
     public <T> T read(Function<Jedis, T> command) throws InterruptedException {
         return Patience.await(
                 Patience.DEFAULT,
-                () -> node + " doesn't let a client read; at last: " + run(command),
+                () -> node + " did not serve a read; last outcome: " + run(command),
                 () -> run(command) instanceof Outcome.Done<T> done ? done.reply() : null);
     }
 
-    /** Connects if need be; returns whether there is a connection. */
+    /**
+     * Connects if necessary and returns whether there is a connection.
+     */
     public boolean isConnected() {
         try {
             connect();
@@ -100,7 +105,9 @@ public final class NodeClient implements AutoCloseable {
         }
     }
 
-    /** What the node tells of itself, without asking others; null when it doesn't answer. */
+    /**
+     * Returns the node's local status, or null if it does not respond.
+     */
     public @Nullable NodeStatus status() {
         return run(jedis -> NodeStatus.parse(jedis.info("raft")))
                         instanceof Outcome.Done<NodeStatus> done
@@ -108,14 +115,18 @@ public final class NodeClient implements AutoCloseable {
                 : null;
     }
 
-    /** The state that this replica has reached; null when it doesn't answer. */
+    /**
+     * Returns the digest of the replica's state, or null if it does not respond.
+     */
     public @Nullable StateDigest digest() {
         return command("RAFT.DIGEST") instanceof Outcome.Done<Object> done
                 ? StateDigest.parse(done.reply())
                 : null;
     }
 
-    /** Runs a command that Redis hasn't. */
+    /**
+     * Runs a command that Jedis has no method for, such as RAFT.STATUS.
+     */
     public Outcome<Object> command(String... words) {
         byte[] name = words[0].getBytes(StandardCharsets.US_ASCII);
         String[] rest = Arrays.copyOfRange(words, 1, words.length);
@@ -131,7 +142,9 @@ public final class NodeClient implements AutoCloseable {
         return connected;
     }
 
-    /** Ends the connection; the next command makes another. */
+    /**
+     * Closes the connection. The next command reconnects.
+     */
     @Override
     public void close() {
         Jedis connected = connection;
@@ -140,7 +153,7 @@ public final class NodeClient implements AutoCloseable {
             try {
                 connected.close();
             } catch (JedisConnectionException e) {
-                // It was broken already.
+                // The connection was already broken.
             }
         }
     }

@@ -4,11 +4,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What a node says of its replica: the section Raft of INFO.
- *
- * @param leader its name; empty when none is known
- * @param diskFull why its disk takes no entries now; empty while it does
- * @param fault why the replica halted; empty while it runs
+ * A replica's status, from the Raft section of INFO.
+ * @param leader the leader's name, or empty if unknown
+ * @param diskFull why the disk is not accepting entries, or empty if it is
+ * @param fault the replica's fault, or empty if it has none
  */
 public record NodeStatus(
         String node,

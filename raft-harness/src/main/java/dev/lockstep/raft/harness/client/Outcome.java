@@ -1,13 +1,21 @@
 package dev.lockstep.raft.harness.client;
 
-/** How a command ended, as far as its client can know. */
+/**
+ * The outcome of a command as seen by its client.
+ */
 public sealed interface Outcome<T> {
-    /** It took effect, and this is the reply. */
+    /**
+     * The command took effect.
+     */
     record Done<T>(T reply) implements Outcome<T> {}
 
-    /** It surely had no effect and never will. */
+    /**
+     * The command did not take effect and never will.
+     */
     record NotDone<T>(String why) implements Outcome<T> {}
 
-    /** It had its effect, or will have, or never will. */
+    /**
+     * The command may have taken effect, or may still do so.
+     */
     record Unknown<T>(String why) implements Outcome<T> {}
 }

@@ -4,15 +4,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * A replica's state in short: RAFT.DIGEST.
- *
- * @param index the last command that it has applied
- * @param keys how many keys it holds
- * @param sha256 of its whole state; replicas with the same index must have the same
+ * The reply to RAFT.DIGEST.
+ * @param index the index of the last applied command
+ * @param keys the number of keys
+ * @param sha256 the hash of the whole state, which must be equal on replicas with the same index
  */
 public record StateDigest(long index, long keys, String sha256) {
     /**
-     * @param reply names and values in turns
+     * Parses a list of alternating names and values.
      */
     static StateDigest parse(Object reply) {
         List<?> fields = (List<?>) reply;

@@ -1,4 +1,6 @@
-/** Redis clients that know how a command ended, and what a node tells of itself. */
+/**
+ * A Redis client that classifies command outcomes and reads node status. Runs on the calling thread.
+ */
 @NullMarked
 package dev.lockstep.raft.harness.client;
 

@@ -8,11 +8,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Directories that a test makes and removes. */
+/**
+ * Deletes test directories.
+ */
 public final class Directories {
     private Directories() {}
 
-    /** Deletes it with all that is in it; nothing happens when it isn't there. */
+    /**
+     * Deletes a directory recursively, if it exists.
+     */
     public static void delete(Path directory) {
         if (!Files.exists(directory)) {
             return;

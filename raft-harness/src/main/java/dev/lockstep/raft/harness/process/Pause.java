@@ -13,21 +13,24 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A process that stands still (SIGSTOP) until this is closed (SIGCONT).
+ * Suspends a process (SIGSTOP) until closed (SIGCONT).
  *
- * <p>Both signals come from a shell whose standard input this process holds open. So the server
- * goes on, and then ends by itself, even if this process is killed meanwhile.
+ * <p>A helper shell sends both signals, the second when its standard input closes. The server therefore resumes and exits even if the test process is killed.
  */
 public final class Pause implements AutoCloseable {
     private static final String SCRIPT =
             "kill -STOP \"$0\" && echo stopped; read -r end; kill -CONT \"$0\"";
 
-    /** The state comes after the name, which is in brackets and may hold any character. */
+    /**
+     * In {@code stat} the state follows the thread name, which is in parentheses and may contain any character.
+     */
     private static final Pattern STOPPED = Pattern.compile("\\) T [^)]*$");
 
     private static final Pattern STOPPED_OR_TRACED = Pattern.compile("\\) [Tt] [^)]*$");
 
-    /** A thread that is traced stands still for a moment at each system call, too. */
+    /**
+     * A traced thread also stops briefly at each system call, so one observation is not enough.
+     */
     private static final int LOOKS_AT_TRACED = 3;
 
     private final Process shell;
@@ -37,12 +40,16 @@ public final class Pause implements AutoCloseable {
         this.shell = shell;
     }
 
-    /** Returns once none of its threads runs any more. */
+    /**
+     * Suspends a process and waits until all its threads have stopped.
+     */
     static Pause of(long pid) throws IOException, InterruptedException {
         return of(pid, STOPPED, 1);
     }
 
-    /** The same for a process that {@code strace} has attached to: none is within a call then. */
+    /**
+     * Suspends a process that {@code strace} is attached to, so that no thread is in a system call.
+     */
     static Pause ofTraced(long pid) throws IOException, InterruptedException {
         return of(pid, STOPPED_OR_TRACED, LOOKS_AT_TRACED);
     }
@@ -58,13 +65,13 @@ public final class Pause implements AutoCloseable {
                         new InputStreamReader(shell.getInputStream(), StandardCharsets.UTF_8));
         if (!"stopped".equals(said.readLine())) {
             shell.destroyForcibly();
-            throw new IOException("can't stop process " + pid);
+            throw new IOException("cannot suspend process " + pid);
         }
         Pause pause = new Pause(shell);
-        // One thread takes the signal and tells the others, which takes time on a busy machine.
+        // One thread receives the signal and stops the others, which takes time on a busy machine.
         int[] found = {0};
         Patience.until(
-                () -> "process " + pid + " doesn't stop",
+                () -> "process " + pid + " did not stop",
                 () -> {
                     found[0] = isStopped(pid, state) ? found[0] + 1 : 0;
                     return found[0] >= looks;
@@ -72,7 +79,9 @@ public final class Pause implements AutoCloseable {
         return pause;
     }
 
-    /** Where there is no {@code /proc} to tell, the signal must do. */
+    /**
+     * Assumes that the signal worked if {@code /proc} is not available.
+     */
     private static boolean isStopped(long pid, Pattern state) {
         Path tasks = Path.of("/proc", Long.toString(pid), "task");
         if (!Files.isDirectory(tasks)) {
@@ -81,7 +90,7 @@ public final class Pause implements AutoCloseable {
         try (Stream<Path> all = Files.list(tasks)) {
             return all.allMatch(task -> isStopped(task, state));
         } catch (IOException | UncheckedIOException e) {
-            return false; // a thread ended meanwhile; look again
+            return false; // a thread exited during the scan; poll again
         }
     }
 
@@ -93,14 +102,18 @@ public final class Pause implements AutoCloseable {
         }
     }
 
-    /** Waits until the pause is so long. */
+    /**
+     * Waits until the pause has lasted for the given time.
+     */
     public void awaitLength(Duration length) throws InterruptedException {
         Patience.until(
-                () -> "clock doesn't run",
+                () -> "the pause has not yet lasted " + length,
                 () -> System.nanoTime() - beginNanos >= length.toNanos());
     }
 
-    /** Returns once the process goes on. Does nothing the second time. */
+    /**
+     * Resumes the process. Idempotent.
+     */
     @Override
     public void close() throws IOException {
         shell.getOutputStream().close();

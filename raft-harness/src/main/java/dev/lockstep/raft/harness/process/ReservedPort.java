@@ -7,12 +7,9 @@ import java.net.Socket;
 import java.util.Locale;
 
 /**
- * A loopback port that nobody else is given, also while the server that uses it is down.
+ * A loopback port that stays reserved while its server is down.
  *
- * <p>Linux lets several sockets bind a port as long as all set SO_REUSEADDR and none listens. So a
- * socket that is bound here, and does nothing else, keeps the port from those who ask for any free
- * one, and the server, which sets that option, may still listen there. Other systems forbid that;
- * there the port is let go at once, and whoever starts a server must be ready to choose again.
+ * <p>Linux lets several sockets bind a port if all set SO_REUSEADDR and none is listening yet. An idle bound socket thus keeps the port from being assigned as an ephemeral port, while the server can still listen on it. Other systems do not allow this, so there the port is released immediately and the caller must be prepared to retry with another one.
  */
 final class ReservedPort implements AutoCloseable {
     private static final boolean CAN_HOLD =

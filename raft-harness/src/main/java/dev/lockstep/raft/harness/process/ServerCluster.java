@@ -15,9 +15,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Key-value servers on this machine that form one cluster. */
+/**
+ * A cluster of key-value server processes on this machine.
+ */
 public final class ServerCluster implements AutoCloseable {
-    /** That of every node. */
+    /**
+     * The election timeout of every node.
+     */
     public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
     private static final int PORT_ATTEMPTS = 5;
@@ -31,9 +35,8 @@ public final class ServerCluster implements AutoCloseable {
     }
 
     /**
-     * Starts the nodes n1, n2, … and returns once they have a leader.
-     *
-     * @param directory must be empty or not there; gets each node's data and log
+     * Starts nodes n1, n2, … and waits for a leader.
+     * @param directory an empty or missing directory for the nodes' data and logs
      */
     public static ServerCluster start(Path directory, int size)
             throws IOException, InterruptedException {
@@ -41,10 +44,9 @@ public final class ServerCluster implements AutoCloseable {
     }
 
     /**
-     * What is special about a cluster.
-     *
-     * @param elsewhere where a node's data is to be, by its name, if not beside the others'
-     * @param options of every server, beside those that it needs
+     * Test-specific cluster settings.
+     * @param elsewhere alternative parent directories for data, by node name
+     * @param options extra command-line options for every server
      */
     public record Plan(Map<String, Path> elsewhere, List<String> options) {
         public Plan {
@@ -52,13 +54,17 @@ public final class ServerCluster implements AutoCloseable {
             options = List.copyOf(options);
         }
 
-        /** Options only. */
+        /**
+         * Creates a plan with the default data directories.
+         */
         public Plan(String... options) {
             this(Map.of(), List.of(options));
         }
     }
 
-    /** As {@link #start(Path, int)}, to a plan. */
+    /**
+     * As {@link #start(Path, int)}, with the given settings.
+     */
     public static ServerCluster start(Path directory, int size, Plan plan)
             throws IOException, InterruptedException {
         return start(directory, size, plan, node -> {});
@@ -69,7 +75,7 @@ public final class ServerCluster implements AutoCloseable {
             Path directory, int size, Plan plan, Consumer<ServerNode> setUp)
             throws IOException, InterruptedException {
         for (int attempt = 1; ; attempt++) {
-            // Data and logs of an attempt that failed stay, to be looked at.
+            // Keep the data and logs of failed attempts for debugging.
             ServerCluster cluster = prepare(directory, "try" + attempt, size, plan);
             try {
                 cluster.nodes.forEach(setUp);
@@ -105,34 +111,40 @@ public final class ServerCluster implements AutoCloseable {
         return nodes;
     }
 
-    /** All but that one. */
+    /**
+     * Returns all nodes except the given one.
+     */
     public List<ServerNode> others(ServerNode node) {
         return nodes.stream().filter(each -> each != node).toList();
     }
 
-    /** Starts a node that isn't running, and returns once it answers. */
+    /**
+     * Starts a stopped node and waits until it responds.
+     */
     public void start(ServerNode node) throws InterruptedException {
         node.launch(peers);
         node.awaitAnswer();
     }
 
-    /** Starts a node that isn't running and may refuse to; returns before it answers. */
+    /**
+     * Starts a stopped node without waiting, for tests in which startup may fail.
+     */
     public void launch(ServerNode node) {
         node.launch(peers);
     }
 
     /**
-     * As {@link #launch(ServerNode)}, while system calls on some files fail for the whole life of
-     * that process.
-     *
-     * @param call a system call
-     * @param what happens to it, as after the first colon of strace's {@code -e inject}
+     * As {@link #launch(ServerNode)}, and injects a fault on the given files until the process exits.
+     * @param call the system call
+     * @param what the fault, in the syntax after the first colon of strace's {@code -e inject}
      */
     public void launch(ServerNode node, String call, String what, List<Path> files) {
         node.launch(Strace.prefix(call, what, files), peers);
     }
 
-    /** Starts all nodes, none of which is running, and returns once they answer. */
+    /**
+     * Starts all nodes, which must be stopped, and waits until they respond.
+     */
     public void startAll() throws InterruptedException {
         nodes.forEach(node -> node.launch(peers));
         for (ServerNode node : nodes) {
@@ -140,7 +152,9 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /** SIGKILL for all, as close to each other as can be; returns once all are gone. */
+    /**
+     * Sends SIGKILL to all nodes at nearly the same time and waits until they exit.
+     */
     public void killAll() throws InterruptedException {
         nodes.forEach(node -> node.process().signalKill());
         for (ServerNode node : nodes) {
@@ -148,16 +162,20 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /** Waits until all nodes name the same leader in the same term. */
+    /**
+     * Waits until all nodes agree on the leader and term.
+     */
     public ServerNode awaitLeader() throws InterruptedException {
         return awaitLeader(nodes);
     }
 
-    /** Waits until these nodes name the same leader in the same term, and it is one of them. */
+    /**
+     * Waits until the given nodes agree on the term and on a leader among them.
+     */
     public ServerNode awaitLeader(List<ServerNode> among) throws InterruptedException {
         return Patience.await(
                 Patience.DEFAULT,
-                () -> "no leader of " + among + ": " + statusOf(among),
+                () -> "no leader among " + among + ": " + statusOf(among),
                 () -> leaderOf(among));
     }
 
@@ -173,20 +191,26 @@ public final class ServerCluster implements AutoCloseable {
                 .orElse(null);
     }
 
-    /** Of those that answer. */
+    /**
+     * Omits nodes that do not respond.
+     */
     private static List<NodeStatus> statusOf(List<ServerNode> among) {
         return among.stream().map(ServerNode::status).filter(Objects::nonNull).toList();
     }
 
-    /** Makes that node the leader. */
+    /**
+     * Transfers leadership to the node.
+     */
     public void transferTo(ServerNode node) throws InterruptedException {
         transferTo(node, nodes);
     }
 
-    /** Makes that node the leader while only the given nodes are running. */
+    /**
+     * Transfers leadership to the node while only the given nodes are running.
+     */
     public void transferTo(ServerNode node, List<ServerNode> running) throws InterruptedException {
         Patience.until(
-                () -> node + " doesn't get to lead: " + statusOf(nodes),
+                () -> node + " did not become the leader: " + statusOf(nodes),
                 () -> {
                     ServerNode leader = awaitLeader(running);
                     if (leader != node) {
@@ -197,12 +221,11 @@ public final class ServerCluster implements AutoCloseable {
     }
 
     /**
-     * Has the group take a replica that isn't a member for the one that it knew on that node; the
-     * way back of a node whose directory, or what it had promised, is lost.
+     * Replaces the node's old incarnation in the membership with its current one. A node rejoins this way after losing its directory or its durable state.
      */
     public void replace(ServerNode node) throws InterruptedException {
         Patience.until(
-                () -> node + " isn't taken in again: " + statusOf(nodes),
+                () -> node + " did not rejoin: " + statusOf(nodes),
                 () -> {
                     NodeStatus status = node.status();
                     boolean isMember = status != null && status.fault().isEmpty();
@@ -213,35 +236,43 @@ public final class ServerCluster implements AutoCloseable {
                 });
     }
 
-    /** What comes of it is seen elsewhere, and it may be asked again. */
+    /**
+     * Ignores the outcome; callers poll for the effect and retry.
+     */
     private static void ask(ServerNode node, String... words) {
         try (NodeClient client = node.client()) {
             client.command(words);
         }
     }
 
-    /** Waits until that node has applied all that any node knows to be committed now. */
+    /**
+     * Waits until the node has applied the highest commit index that any node reports now.
+     */
     public void awaitCaughtUp(ServerNode node) throws InterruptedException {
         long goal = statusOf(nodes).stream().mapToLong(NodeStatus::commit).max().orElse(0);
         Patience.until(
-                () -> node + " doesn't reach index " + goal + ": " + node.status(),
+                () -> node + " did not reach index " + goal + ": " + node.status(),
                 () -> {
                     NodeStatus status = node.status();
                     return status != null && status.applied() >= goal;
                 });
     }
 
-    /** The highest term that a node knows. */
+    /**
+     * Returns the highest term that any node reports.
+     */
     public long term() {
         return statusOf(nodes).stream().mapToLong(NodeStatus::term).max().orElse(0);
     }
 
-    /** For people: what each node tells of itself, and the end of its log. */
+    /**
+     * Returns each node's status and last log lines, for a failure report.
+     */
     public String report() {
         StringBuilder text = new StringBuilder();
         for (ServerNode node : nodes) {
             text.append(String.format("%n--- %s: %s%n", node, node.status()))
-                    .append(String.format("--- the end of %s:%n", node.log().path()))
+                    .append(String.format("--- last lines of %s:%n", node.log().path()))
                     .append(node.log().tail(REPORTED_LINES));
         }
         return text.toString();
@@ -249,7 +280,9 @@ public final class ServerCluster implements AutoCloseable {
 
     private static final int REPORTED_LINES = 60;
 
-    /** Makes every running node print its threads into its log. */
+    /**
+     * Writes a thread dump to the log of every running node.
+     */
     public void dumpThreads() throws InterruptedException {
         for (ServerNode node : nodes) {
             if (node.process().isAlive()) {

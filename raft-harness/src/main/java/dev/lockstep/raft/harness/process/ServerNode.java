@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster: its name, ports and directory stay, its process comes and goes. */
+/**
+ * A cluster node, which keeps its name, ports and data directory across process restarts.
+ */
 public final class ServerNode implements AutoCloseable {
     private final String name;
     private final Path data;
@@ -26,9 +28,9 @@ public final class ServerNode implements AutoCloseable {
     private volatile String clusterName = "harness";
 
     /**
-     * @param directory gets its log
-     * @param data its directory
-     * @param options of the server, beside those that every node of a cluster needs
+     * @param directory the directory for the log file
+     * @param data the data directory
+     * @param options extra command-line options
      */
     ServerNode(String name, Path directory, Path data, List<String> options) throws IOException {
         this.name = name;
@@ -43,7 +45,9 @@ public final class ServerNode implements AutoCloseable {
         return name;
     }
 
-    /** Its directory; there once it was started. */
+    /**
+     * Returns the data directory, which the first start creates.
+     */
     public Path data() {
         return data;
     }
@@ -62,58 +66,76 @@ public final class ServerNode implements AutoCloseable {
         this.clusterName = clusterName;
     }
 
-    /** Where Redis clients connect. */
+    /**
+     * Returns the port for Redis clients.
+     */
     public int redisPort() {
         return redisPort.number();
     }
 
-    /** As in {@code --peers}. */
+    /**
+     * Returns this node's entry for {@code --peers}.
+     */
     String peer() {
         return name + "=127.0.0.1:" + raftPort.number();
     }
 
-    /** A client that connects when it is first used, and again when it must. */
+    /**
+     * Returns a new client that connects on demand.
+     */
     public NodeClient client() {
         return new NodeClient(name, redisPort());
     }
 
-    /** What it tells of itself; null when it doesn't answer. */
+    /**
+     * Returns the node's status, or null if it does not respond.
+     */
     public @Nullable NodeStatus status() {
         try (NodeClient client = client()) {
             return client.status();
         }
     }
 
-    /** Waits until it answers, and its status is so. */
+    /**
+     * Waits until the node reports a matching status.
+     */
     public NodeStatus awaitStatus(String what, Predicate<NodeStatus> wanted)
             throws InterruptedException {
         return Patience.await(
                 Patience.DEFAULT,
-                () -> name + " isn't " + what + ": " + status(),
+                () -> name + " is not " + what + ": " + status(),
                 () -> {
                     NodeStatus status = status();
                     return status != null && wanted.test(status) ? status : null;
                 });
     }
 
-    /** Waits until it tells of a fault. */
+    /**
+     * Waits until the node reports a fault.
+     */
     public NodeStatus awaitFault() throws InterruptedException {
-        return awaitStatus("warned", status -> !status.fault().isEmpty());
+        return awaitStatus("reporting a fault", status -> !status.fault().isEmpty());
     }
 
-    /** Waits until it says that its disk is full, which is no fault. */
+    /**
+     * Waits until the node reports a full disk and no fault.
+     */
     public void awaitDiskFull() throws InterruptedException {
         awaitStatus(
-                "full and without a fault",
+                "reporting a full disk and no fault",
                 status -> status.diskFull().startsWith("DISK_FULL") && status.fault().isEmpty());
     }
 
-    /** Waits until it takes entries again. */
+    /**
+     * Waits until the node no longer reports a full disk.
+     */
     public void awaitRoom() throws InterruptedException {
-        awaitStatus("told that there is room", status -> status.diskFull().isEmpty());
+        awaitStatus("reporting free disk space", status -> status.diskFull().isEmpty());
     }
 
-    /** The run that was started last, ended or not. */
+    /**
+     * Returns the most recently started process, which may have exited.
+     */
     public ServerProcess process() {
         ServerProcess last = process;
         if (last == null) {
@@ -123,16 +145,15 @@ public final class ServerNode implements AutoCloseable {
     }
 
     /**
-     * Starts the server; returns before it answers.
-     *
-     * @param peers of all nodes, as in {@code --peers}
+     * Starts the server without waiting for it.
+     * @param peers the value of {@code --peers}
      */
     void launch(String peers) {
         launch(List.of(), peers);
     }
 
     /**
-     * @param before what runs the server's command, which follows it, in the same process
+     * @param before a wrapper command that executes the server in the same process
      */
     void launch(List<String> before, String peers) {
         List<String> command = new ArrayList<>(before);
@@ -141,7 +162,7 @@ public final class ServerNode implements AutoCloseable {
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx256m",
                         "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1", // processes live for seconds here
+                        "-XX:TieredStopAtLevel=1", // the processes are short-lived
                         "-ea",
                         "-cp",
                         classPath,
@@ -162,14 +183,13 @@ public final class ServerNode implements AutoCloseable {
     }
 
     /**
-     * Waits until it answers.
-     *
-     * @throws PortInUse when it ended because somebody else listens on one of its ports
-     * @throws AssertionError when it ended for another reason
+     * Waits until the server responds.
+     * @throws PortInUse if it exited because one of its ports was taken
+     * @throws AssertionError if it exited for another reason
      */
     void awaitAnswer() throws InterruptedException {
         Patience.until(
-                () -> name + " doesn't answer",
+                () -> name + " is not responding",
                 () -> {
                     if (!process().isAlive()) {
                         throwEnded();
@@ -180,19 +200,24 @@ public final class ServerNode implements AutoCloseable {
 
     private void throwEnded() {
         String last = log.tail(1);
-        if (last.contains("can't listen")) {
+        // Upgrade tests also run the released server, which prints "can't".
+        if (last.contains("cannot listen") || last.contains("can't listen")) {
             throw new PortInUse(last);
         }
-        throw new AssertionError(name + " has ended: " + last);
+        throw new AssertionError(name + " has exited: " + last);
     }
 
-    /** Deletes its directory. It must not run. */
+    /**
+     * Deletes the data directory. The node must be stopped.
+     */
     public void wipe() {
         checkIsDown();
         Directories.delete(data);
     }
 
-    /** Keeps its directory under another name, so that it begins with an empty one. */
+    /**
+     * Renames the data directory, so that the node next starts with an empty one.
+     */
     public void setAside() throws IOException {
         checkIsDown();
         int number = 1;
@@ -208,11 +233,13 @@ public final class ServerNode implements AutoCloseable {
 
     private void checkIsDown() {
         if (process().isAlive()) {
-            throw new IllegalStateException(name + " still runs");
+            throw new IllegalStateException(name + " is still running");
         }
     }
 
-    /** Kills it and frees its ports. */
+    /**
+     * Kills the server and releases its ports.
+     */
     @Override
     public void close() throws IOException {
         ServerProcess last = process;
@@ -232,7 +259,9 @@ public final class ServerNode implements AutoCloseable {
         return name;
     }
 
-    /** Somebody else was quicker; other ports may be free. */
+    /**
+     * Another process took one of the node's ports. A retry with other ports may succeed.
+     */
     static final class PortInUse extends RuntimeException {
         private static final long serialVersionUID = 1;
 

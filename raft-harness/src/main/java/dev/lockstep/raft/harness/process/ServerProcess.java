@@ -7,8 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * One run of a server. It ends when this process does, however that ends, because its standard
- * input does.
+ * One run of a server. The server exits when its standard input closes, so it never outlives the test process.
  */
 public final class ServerProcess {
     private final Process process;
@@ -20,8 +19,9 @@ public final class ServerProcess {
     }
 
     /**
-     * @param command must end by itself when its standard input does
-     * @param log gets all that it prints, after what is there
+     * Starts a process.
+     * @param command a command that exits when its standard input closes
+     * @param log the file to which all output is appended
      */
     static ServerProcess start(List<String> command, LogFile log) throws IOException {
         Process process =
@@ -40,24 +40,32 @@ public final class ServerProcess {
         return process.pid();
     }
 
-    /** SIGKILL, without waiting for the end. */
+    /**
+     * Sends SIGKILL without waiting.
+     */
     public void signalKill() {
         process.destroyForcibly();
     }
 
-    /** SIGKILL; returns once it is gone. */
+    /**
+     * Sends SIGKILL and waits for the process to exit.
+     */
     public void kill() throws InterruptedException {
         signalKill();
         process.waitFor();
     }
 
-    /** SIGTERM; returns once it has ended by itself. */
+    /**
+     * Sends SIGTERM and waits for the process to exit.
+     */
     public void stop() throws InterruptedException {
         process.destroy();
-        Patience.until(() -> "process " + pid() + " doesn't end", () -> !isAlive());
+        Patience.until(() -> "process " + pid() + " did not exit", () -> !isAlive());
     }
 
-    /** SIGSTOP, until the pause is closed. Returns once it stands still. */
+    /**
+     * Suspends the process until the result is closed. Returns once all threads have stopped.
+     */
     public Pause pause() throws InterruptedException {
         try {
             return Pause.of(pid());
@@ -67,33 +75,38 @@ public final class ServerProcess {
     }
 
     /**
-     * Lets a system call fail or take long, until that is closed.
-     *
-     * @param what as after the first colon of strace's {@code -e inject}: {@code error=EIO}
-     * @throws IOException when this machine doesn't let a process be traced
+     * Makes a system call fail or stall until the result is closed.
+     * @param what the fault, in the syntax of strace's {@code -e inject}, such as {@code error=EIO}
+     * @throws IOException if this machine does not permit tracing
      */
     public Strace inject(String call, String what) throws IOException, InterruptedException {
         return inject(call, what, List.of());
     }
 
-    /** As {@link #inject(String, String)}, where the call is on one of these files. */
+    /**
+     * As {@link #inject(String, String)}, but only for calls on the given files.
+     */
     public Strace inject(String call, String what, List<Path> files)
             throws IOException, InterruptedException {
         return Strace.inject(pid(), call, what, files);
     }
 
-    /** Makes it print what its threads do; returns once that is in its log, or never will be. */
+    /**
+     * Requests a thread dump and waits until it is in the log or the process has exited.
+     */
     public void dumpThreads() throws InterruptedException {
         try {
             long before = dumps();
-            Signal.quit(pid());
+            new ProcessBuilder("kill", "-QUIT", Long.toString(pid())).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor();
             Patience.until(() -> "no thread dump", () -> !isAlive() || dumps() > before);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** The memory's summary is what a JVM prints last. */
+    /**
+     * Counts complete thread dumps by the heap summary that ends each one.
+     */
     private long dumps() {
         return log.lines().stream().filter(line -> line.contains("Metaspace ")).count();
     }

@@ -9,9 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server some of whose system calls fail or take long, by {@code strace}, until this is closed;
- * then it goes on as if nothing had been. If this process is killed meanwhile, the server ends, and
- * {@code strace} with it.
+ * Injects system call failures or delays into a server with {@code strace}, until closed. If the test process is killed, the server exits and so does {@code strace}.
  */
 public final class Strace implements AutoCloseable {
     private final Process strace;
@@ -25,12 +23,11 @@ public final class Strace implements AutoCloseable {
     }
 
     /**
-     * Returns once all threads of the process are traced.
-     *
-     * @param call a system call, or several with commas between
-     * @param what happens to it, as after the first colon of {@code -e inject}: {@code error=EIO}
-     * @param files on which it happens; empty for all
-     * @throws IOException when this machine doesn't let a process be traced
+     * Attaches to a process and waits until all its threads are traced.
+     * @param call comma-separated system calls
+     * @param what the fault, in the syntax of {@code -e inject}, such as {@code error=EIO}
+     * @param files the affected files, or empty for all
+     * @throws IOException if this machine does not permit tracing
      */
     static Strace inject(long pid, String call, String what, List<Path> files)
             throws IOException, InterruptedException {
@@ -45,10 +42,10 @@ public final class Strace implements AutoCloseable {
         Strace strace = new Strace(process, pid, said);
         try {
             Patience.until(
-                    () -> "strace doesn't begin",
+                    () -> "strace did not attach",
                     () -> !process.isAlive() || strace.said().contains(" attached"));
             if (!process.isAlive()) {
-                throw new IOException("process " + pid + " can't be traced: " + strace.said());
+                throw new IOException("cannot trace process " + pid + ": " + strace.said());
             }
             return strace;
         } catch (IOException | AssertionError e) {
@@ -57,7 +54,9 @@ public final class Strace implements AutoCloseable {
         }
     }
 
-    /** Before a command: it runs so from its beginning, as the process that is started. */
+    /**
+     * Returns a command prefix that injects the fault from startup. The traced command remains the direct child process.
+     */
     static List<String> prefix(String call, String what, List<Path> files) {
         List<String> command = command(call, what, files);
         command.add("--daemonize=grandchild");
@@ -85,7 +84,9 @@ public final class Strace implements AutoCloseable {
         }
     }
 
-    /** Returns once no thread is traced any more. */
+    /**
+     * Detaches and waits until no thread is traced.
+     */
     @Override
     public void close() throws IOException {
         try {
@@ -97,8 +98,7 @@ public final class Strace implements AutoCloseable {
     }
 
     /**
-     * While the process stands still: a call that is being made to fail ends with ENOSYS when
-     * {@code strace} goes in the midst of it, which no disk ever says.
+     * Detaches while the process is suspended. Detaching during an injected call would fail it with ENOSYS, which no real disk returns.
      */
     private void letGo() throws IOException, InterruptedException {
         Pause pause = null;
@@ -106,11 +106,11 @@ public final class Strace implements AutoCloseable {
             try {
                 pause = Pause.ofTraced(traced);
             } catch (IOException e) {
-                // It has ended, so nothing of it is traced.
+                // The process has already exited.
             }
         }
         try {
-            strace.destroy(); // it lets go of all threads, and ends
+            strace.destroy(); // strace detaches from all threads and exits
             strace.waitFor();
         } finally {
             if (pause != null) {

@@ -1,4 +1,6 @@
-/** Servers as processes of their own, to be killed, paused and restarted. */
+/**
+ * Starts, kills, pauses and restarts server processes, and injects system call faults. Runs on the test thread.
+ */
 @NullMarked
 package dev.lockstep.raft.harness.process;
 

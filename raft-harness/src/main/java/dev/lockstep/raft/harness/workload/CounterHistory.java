@@ -5,23 +5,26 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What became of increments by one of one key. Thread-safe. */
+/**
+ * Records the outcomes of increments of a single counter. Thread-safe.
+ */
 public final class CounterHistory {
-    /** The key. */
+    /**
+     * The counter's key.
+     */
     public static final String KEY = "counter";
 
     private final Set<Long> replies = ConcurrentHashMap.newKeySet();
     private final AtomicLong unknown = new AtomicLong();
 
     /**
-     * To be called once for each increment, after it has ended.
-     *
-     * @throws AssertionError when two increments were told the same result: one of them is lost
+     * Records the outcome of an increment. Call exactly once per increment.
+     * @throws AssertionError if two increments returned the same value, which means that one was lost
      */
     public void record(Outcome<Long> outcome) {
         if (outcome instanceof Outcome.Done<Long> done) {
             if (!replies.add(done.reply())) {
-                throw new AssertionError("two increments made the counter " + done.reply());
+                throw new AssertionError("two increments both returned " + done.reply());
             }
         } else if (outcome instanceof Outcome.Unknown) {
             unknown.incrementAndGet();
@@ -36,7 +39,9 @@ public final class CounterHistory {
         return unknown.get();
     }
 
-    /** The largest reply; 0 before the first. */
+    /**
+     * Returns the highest acknowledged value, or 0 if there is none.
+     */
     public long highest() {
         return replies.stream().mapToLong(Long::longValue).max().orElse(0);
     }

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Clients of all nodes, each in a thread of its own. */
+/**
+ * Runs clients against all nodes, each on its own thread.
+ */
 public final class Load implements AutoCloseable {
     private final WriteHistory writes = new WriteHistory();
     private final CounterHistory counter = new CounterHistory();
@@ -42,13 +44,15 @@ public final class Load implements AutoCloseable {
         return counter;
     }
 
-    /** Waits until a client of each of these nodes had that many more writes acknowledged. */
+    /**
+     * Waits until, on each given node, some client has had {@code more} further writes acknowledged.
+     */
     public void awaitProgress(List<ServerNode> through, long more) throws InterruptedException {
         Map<LoadClient, Long> goals = new HashMap<>();
         clients.forEach(client -> goals.put(client, client.acknowledged() + more));
         for (ServerNode node : through) {
             Patience.until(
-                    () -> "no write is acknowledged through " + node,
+                    () -> "too few writes were acknowledged through " + node,
                     () -> {
                         throwFailure();
                         return goals.entrySet().stream()
@@ -59,14 +63,13 @@ public final class Load implements AutoCloseable {
     }
 
     /**
-     * Ends all clients, each after the command that is under way.
-     *
-     * @throws AssertionError when a client saw what must not be
+     * Stops all clients and waits for their in-flight commands.
+     * @throws AssertionError if a client observed a violation
      */
     public void stop() throws InterruptedException {
         clients.forEach(LoadClient::stop);
         for (Thread thread : threads) {
-            Patience.until(() -> thread + " doesn't end", () -> !thread.isAlive());
+            Patience.until(() -> thread + " did not stop", () -> !thread.isAlive());
         }
         throwFailure();
     }
@@ -81,7 +84,9 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    /** Cuts off whatever still runs. */
+    /**
+     * Disconnects all clients without waiting.
+     */
     @Override
     public void close() {
         clients.forEach(LoadClient::close);

@@ -6,11 +6,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client of one node: writes a key, reads the newest one that anybody wrote, counts; and so on
- * until it is told to stop.
+ * A client of one node. Until stopped, it writes a key, reads the latest key written by any client, and increments the counter.
  */
 final class LoadClient implements Runnable, AutoCloseable {
-    /** What a client waits after an error that says that nothing was done. */
+    /**
+     * The delay after a rejected command.
+     */
     private static final long BACKOFF_MILLIS = 100;
 
     private final String name;
@@ -33,12 +34,16 @@ final class LoadClient implements Runnable, AutoCloseable {
         return client.node();
     }
 
-    /** Its writes so far. */
+    /**
+     * Returns the number of this client's acknowledged writes.
+     */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /** Why it gave up; null when it didn't. */
+    /**
+     * Returns the failure that stopped this client, or null.
+     */
     @Nullable Throwable failure() {
         return failure;
     }
@@ -67,7 +72,9 @@ final class LoadClient implements Runnable, AutoCloseable {
         backOff(outcome);
     }
 
-    /** It was acknowledged before this read begins, so the read must see it. */
+    /**
+     * Reads a key whose write was already acknowledged, so the value must be visible.
+     */
     private void readNewest() throws InterruptedException {
         String key = writes.newest();
         if (key == null) {
@@ -88,12 +95,7 @@ final class LoadClient implements Runnable, AutoCloseable {
         if (outcome instanceof Outcome.Done<Long> done) {
             if (done.reply() <= lastCount) {
                 throw new AssertionError(
-                        "the counter went back through "
-                                + node()
-                                + ", from "
-                                + lastCount
-                                + " to "
-                                + done.reply());
+                        "the counter did not increase through " + node() + ": it went from " + lastCount + " to " + done.reply());
             }
             lastCount = done.reply();
         }
@@ -106,12 +108,16 @@ final class LoadClient implements Runnable, AutoCloseable {
         }
     }
 
-    /** It ends after the command that is under way. */
+    /**
+     * Stops the client after its current iteration.
+     */
     void stop() {
         stopping = true;
     }
 
-    /** Ends the connection, and with it the command that is under way. */
+    /**
+     * Closes the connection, which aborts the in-flight command.
+     */
     @Override
     public void close() {
         stop();

@@ -9,8 +9,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of writes, each of its own value to its own key. So whatever a key holds later tells
- * of one write alone, whenever that took effect. Thread-safe.
+ * Records the outcomes of writes. Each write has a unique key and value, so a later read identifies it regardless of when it took effect. Thread-safe.
  */
 public final class WriteHistory {
     private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
@@ -19,12 +18,16 @@ public final class WriteHistory {
     private final AtomicLong acknowledgedCount = new AtomicLong();
     private final AtomicReference<@Nullable String> newest = new AtomicReference<>();
 
-    /** The only value that is ever written to that key. */
+    /**
+     * Returns the only value that is ever written to the key.
+     */
     public static String valueOf(String key) {
         return "value of " + key;
     }
 
-    /** To be called once for each key, after the write has ended. */
+    /**
+     * Records the outcome of a write. Call exactly once per key.
+     */
     public void record(String key, Outcome<String> outcome) {
         if (outcome instanceof Outcome.Done) {
             acknowledged.add(key);
@@ -37,7 +40,9 @@ public final class WriteHistory {
         }
     }
 
-    /** A key whose write was acknowledged just now, to any client; null before the first. */
+    /**
+     * Returns the most recently acknowledged key, or null if there is none.
+     */
     @Nullable String newest() {
         return newest.get();
     }
@@ -46,17 +51,23 @@ public final class WriteHistory {
         return acknowledgedCount.get();
     }
 
-    /** Keys whose writes must be seen. */
+    /**
+     * Returns the keys that must be present.
+     */
     public List<String> acknowledged() {
         return List.copyOf(acknowledged);
     }
 
-    /** Keys whose writes must never be seen. */
+    /**
+     * Returns the keys that must be absent.
+     */
     public List<String> failed() {
         return List.copyOf(failed);
     }
 
-    /** Keys whose writes may be seen. */
+    /**
+     * Returns the keys that may be either present or absent.
+     */
     public List<String> unknown() {
         return List.copyOf(unknown);
     }

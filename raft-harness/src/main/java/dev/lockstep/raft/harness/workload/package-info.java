@@ -1,4 +1,6 @@
-/** What clients do while faults happen, and what they remember of it. */
+/**
+ * Generates client load during faults and records its history. Each client runs on its own thread.
+ */
 @NullMarked
 package dev.lockstep.raft.harness.workload;
 

@@ -12,8 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Lets a host found groups again, which it doesn't do since its log was damaged so that nobody
- * knows which groups lived in it.
+ * Re-enables bootstrapping on a host. A host stops bootstrapping groups once corruption makes it impossible to tell which groups its log contained.
  */
 final class AllowFounding {
     private final Path path;
@@ -35,8 +34,8 @@ final class AllowFounding {
                 FileStorage.in(path.toRealPath()).withSegmentBytes(NewDirectory.SEGMENT_BYTES),
                 identity.cluster(),
                 identity.node());
-        Audit.now("allowed to found groups in " + path).appendTo(path);
-        terminal.say("Done. Start node %s from it as before.", identity.node());
+        Audit.now("allowed bootstrapping of new groups in " + path).appendTo(path);
+        terminal.say("Done. Restart node %s from the same directory.", identity.node());
     }
 
     private void sayWhatItMeans(Directory directory) throws IOException {
@@ -45,9 +44,7 @@ final class AllowFounding {
         try (LogStore store = directory.open()) {
             if (!StorageInspection.mayLackGroups(store)) {
                 throw new Refused(
-                        path
-                                + " knows which groups lived in it, or its host wasn't started since it was damaged."
-                                + " There is nothing to allow, and nothing was changed.");
+                        "there is nothing to allow: either the list of groups in " + path + " is intact, or the host has not been started since the " + "corruption. Nothing was changed.");
             }
             for (GroupId group : directory.survey().groups()) {
                 RecoveredReplica replica = store.replica(group);
@@ -56,14 +53,9 @@ final class AllowFounding {
             }
         }
         terminal.say(
-                "%s was damaged, and nobody knows which groups lived in it. Its host has heard of the groups %s since."
-                        + " It hasn't of %s: those of them that were opened for the first time since then are taken for"
-                        + " new, and so is whichever is opened later.",
+                "%s was damaged, and the list of groups that it contained is lost. " + "Groups that have state again: %s. Groups that have no state: %s. Of " + "the latter, those first opened after the damage will be treated as " + "new, as will any group opened later.",
                 path, known, silent);
         terminal.say(
-                "If one of these did live here, and all its other members have lost it too, it is founded once more,"
-                        + " empty, and what it held is lost without a word. So go on only when every group that lived here"
-                        + " has been opened since, and has been heard of. A group whose state machine keeps a store of its"
-                        + " own is founded with an empty one: put what lies there aside.");
+                "If such a group did exist here and all its other members have also " + "lost it, it will be bootstrapped again as an empty group, and its " + "data will be lost silently. Continue only if every group that " + "existed here has been reopened and has state again. A state machine " + "with its own durable store must be bootstrapped with an empty store:" + " move any existing contents away first.");
     }
 }

@@ -12,26 +12,29 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
 /**
- * What was done to a directory, for whoever finds it later. Hosts don't read it.
- *
- * @param text who, when and what, in one line or more
+ * A record of an operation on a directory, kept for operators. Hosts do not read it.
+ * @param text the time, the user and the operation, on one or more lines
  */
 record Audit(String text) {
     static final String FILE = "audit";
 
-    /** Begins with when and who. */
+    /**
+     * Creates a record prefixed with the current time, user and machine.
+     */
     static Audit now(String what) {
         return new Audit(
                 Instant.now().truncatedTo(ChronoUnit.SECONDS)
                         + " "
-                        + System.getProperty("user.name", "somebody")
+                        + System.getProperty("user.name", "unknown")
                         + " on "
                         + machine()
                         + ": "
                         + what);
     }
 
-    /** Durable when it returns. */
+    /**
+     * Appends the record to the directory's audit file and syncs the file.
+     */
     void appendTo(Path directory) throws IOException {
         try (FileChannel file =
                 FileChannel.open(

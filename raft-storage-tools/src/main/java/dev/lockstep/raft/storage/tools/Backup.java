@@ -13,35 +13,34 @@ import java.io.IOException;
 import java.util.UUID;
 
 /**
- * What a backup's head says. A backup is one file, big-endian, described in {@code
- * docs/disk-format.md}, too:
+ * The header of a backup. A backup is a single big-endian file, also described in {@code docs/internals/disk-format.md}:
  *
  * <pre>
  *   8 bytes   "LOCKSTBK"
  *   u32       format version, 1
- *   u64       when it was made, in milliseconds since 1970
- *   name      cluster, then node, then group: each u16 length and that many bytes
- *   16 bytes  UUID of the group's founding
- *   u64       the latest term that the replica knew
- *   u64, u64  term and index of its last entry
- *   u32 + n   membership at its log's end, as MembershipFormat writes it
- *   u64       bytes of the snapshot, 0 for none
+ *   u64       creation time in milliseconds since the epoch
+ *   name      cluster, node and group, each as u16 length and bytes
+ *   16 bytes  UUID of the group's bootstrap record
+ *   u64       the replica's current term
+ *   u64, u64  term and index of the last entry
+ *   u32 + n   membership at the end of the log, encoded by MembershipFormat
+ *   u64       snapshot size in bytes, 0 for none
  *   u64       number of entries
- *             the snapshot's file, then the entries, each: u8 kind, u64 term, u64 index,
- *             u64 timestamp, u32 bytes, payload
- *   u64       bytes of the file
- *   u32       CRC-32C of the file before this field
+ *             the snapshot file, then the entries, each: u8 kind, u64 term, u64 index,
+ *             u64 timestamp, u32 length, payload
+ *   u64       file size in bytes
+ *   u32       CRC-32C of all preceding bytes
  * </pre>
  *
- * @param madeMillis when it was made
- * @param cluster of the host that it was made from
- * @param node of the host that it was made from
- * @param founding the UUID of the group's founding
- * @param term the latest term that the replica knew
- * @param last the last entry's position
- * @param membership at the log's end
- * @param snapshotBytes the size of the snapshot; 0 when there is none
- * @param entries how many there are
+ * @param madeMillis the creation time
+ * @param cluster the source host's cluster
+ * @param node the source host
+ * @param founding the UUID of the group's bootstrap record
+ * @param term the replica's current term
+ * @param last the position of the last entry
+ * @param membership the membership at the end of the log
+ * @param snapshotBytes the snapshot size, or 0 if there is no snapshot
+ * @param entries the number of entries
  */
 record Backup(
         long madeMillis,
@@ -57,7 +56,9 @@ record Backup(
     static final long MAGIC = 0x4c4f434b5354424bL;
     static final int VERSION = 1;
 
-    /** What follows the entries. */
+    /**
+     * The size of the trailer after the entries.
+     */
     static final int END_BYTES = Long.BYTES + Integer.BYTES;
 
     private static final int MOST_MEMBERSHIP_BYTES = 1 << 20;
@@ -81,16 +82,15 @@ record Backup(
         out.writeLong(entries);
     }
 
-    /** Reads what {@link #writeTo} wrote, from a file whose checksum was found right. */
+    /**
+     * Reads the header of a file whose checksum has already been verified.
+     */
     static Backup readFrom(DataInputStream in) throws IOException {
         long unusedMagic = in.readLong();
         int version = in.readInt();
         if (version != VERSION) {
             throw new Refused(
-                    "the backup is of format version "
-                            + version
-                            + "; this version of Lockstep reads "
-                            + VERSION);
+                    "unsupported backup format version " + version + "; this version of Lockstep reads version " + VERSION);
         }
         return new Backup(
                 in.readLong(),
@@ -108,7 +108,7 @@ record Backup(
     private static Membership membership(DataInputStream in) throws IOException {
         int size = in.readInt();
         if (size < 0 || size > MOST_MEMBERSHIP_BYTES) {
-            throw new Refused("the backup makes no sense: a membership of " + size + " bytes");
+            throw new Refused("the backup is malformed: invalid membership size " + size);
         }
         return MembershipFormat.decode(Payload.wrap(in.readNBytes(size)));
     }

@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** A backup that was read and checked as a whole, the snapshot and every entry in it. */
+/**
+ * Reads a backup after validating all of it, including the snapshot and every entry.
+ */
 final class BackupReader implements Content {
     private static final int BUFFER_BYTES = 1 << 18;
 
@@ -37,7 +39,8 @@ final class BackupReader implements Content {
     }
 
     /**
-     * @throws Refused when it isn't a whole backup
+     * Opens and validates a backup.
+     * @throws Refused if the file is not a valid backup
      */
     static BackupReader open(Path file) throws IOException {
         checkWhole(file);
@@ -47,7 +50,7 @@ final class BackupReader implements Content {
             reader.check();
             return reader;
         } catch (EOFException | IllegalArgumentException e) {
-            throw damaged(file, "it makes no sense (" + e + ")");
+            throw damaged(file, "it is malformed (" + e + ")");
         }
     }
 
@@ -80,7 +83,7 @@ final class BackupReader implements Content {
                 long timestampMillis = in.readLong();
                 int size = in.readInt();
                 if (size < 0 || size > end - counted.read) {
-                    throw damaged(file, "an entry of " + size + " bytes");
+                    throw damaged(file, "invalid entry size " + size);
                 }
                 byte[] payload = in.readNBytes(size);
                 taker.take(
@@ -101,7 +104,7 @@ final class BackupReader implements Content {
                 SnapshotReader reader = new SnapshotReader(in, "the snapshot in " + file);
                 SnapshotId id = reader.finish();
                 if (!reader.group().equals(head.group()) || id.bytes() != head.snapshotBytes()) {
-                    throw damaged(file, "its snapshot is another one, " + id);
+                    throw damaged(file, "its snapshot at " + id.position() + " does not match the header");
                 }
                 snapshot = reader.meta();
             }
@@ -111,7 +114,7 @@ final class BackupReader implements Content {
                 entries -> {
                     for (Entry entry : entries) {
                         if (entry.index() != last.index() + 1 || entry.term() < last.term()) {
-                            throw damaged(file, entry + " can't follow " + last);
+                            throw damaged(file, "entry " + entry.position() + " cannot follow " + last);
                         }
                         last = entry.position();
                     }
@@ -135,30 +138,29 @@ final class BackupReader implements Content {
             for (long left = size - Integer.BYTES; left > 0; ) {
                 int count = in.readNBytes(part, 0, (int) Math.min(part.length, left));
                 if (count == 0) {
-                    throw damaged(file, "it got shorter while it was read");
+                    throw damaged(file, "it was truncated while being read");
                 }
                 if (first && ByteBuffer.wrap(part).getLong() != Backup.MAGIC) {
-                    throw damaged(file, "it isn't one");
+                    throw damaged(file, "it does not start with the backup signature");
                 }
                 first = false;
                 crc.update(part, 0, count);
                 left -= count;
             }
             if (in.readInt() != (int) crc.getValue()) {
-                throw damaged(file, "it fails its checksum");
+                throw damaged(file, "checksum mismatch");
             }
         }
     }
 
     private static Refused damaged(Path file, String what) {
         return new Refused(
-                file
-                        + " is no whole backup: "
-                        + what
-                        + ". Nothing was changed. Use another one; what this one holds can't be trusted.");
+                file + " is not a valid backup: " + what + ". Nothing was changed. Its contents cannot be trusted; use another backup.");
     }
 
-    /** A file that is read from its beginning. */
+    /**
+     * Reads a file and counts the bytes consumed.
+     */
     private static final class Counted extends InputStream {
         private final InputStream in;
         long read;
@@ -187,7 +189,9 @@ final class BackupReader implements Content {
         }
     }
 
-    /** The next bytes of a stream, and then the end. */
+    /**
+     * Reads at most a given number of bytes from a stream.
+     */
     private static final class Part extends FilterInputStream {
         private long left;
 

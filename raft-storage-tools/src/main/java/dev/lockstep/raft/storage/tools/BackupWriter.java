@@ -14,13 +14,15 @@ import java.nio.file.StandardCopyOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/** Writes a backup aside, syncs it, reads it back, and only then gives it its name. */
+/**
+ * Writes a backup to a temporary file, syncs and validates it, then renames it into place.
+ */
 final class BackupWriter {
     private BackupWriter() {}
 
     static void write(Path file, Backup head, Content content) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw new Refused(file + " exists. Nothing was written. Name a file that doesn't.");
+            throw new Refused(file + " already exists. Nothing was written. Choose a new file name.");
         }
         Path aside = file.resolveSibling(file.getFileName() + ".unfinished");
         Files.deleteIfExists(aside); // never write through a leftover link

@@ -12,32 +12,43 @@ import java.io.InputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica holds: its newest snapshot, if it has one, and the entries behind that. */
+/**
+ * A replica's data: its latest snapshot, if any, and the entries after it.
+ */
 interface Content {
-    /** Null when there is none, and the entries begin with the first of all. */
+    /**
+     * Returns the snapshot's metadata, or null if there is no snapshot and the entries start at index 1.
+     */
     @Nullable SnapshotMeta snapshot();
 
-    /** The bytes of the snapshot's file. */
+    /**
+     * Opens the snapshot file.
+     */
     InputStream openSnapshot() throws IOException;
 
-    /** Hands out all entries behind the snapshot, in order. */
+    /**
+     * Passes all entries after the snapshot to the consumer, in order.
+     */
     void entries(Taker taker) throws IOException;
 
-    /** Takes entries, some at a time. */
+    /**
+     * Receives entries in batches.
+     */
     interface Taker {
         void take(List<Entry> entries) throws IOException;
     }
 
-    /** The position that the entries begin behind. */
+    /**
+     * Returns the position just before the first entry.
+     */
     default LogPosition base() {
         SnapshotMeta snapshot = snapshot();
         return snapshot == null ? LogPosition.ZERO : snapshot.position();
     }
 
     /**
-     * What a store holds of a group.
-     *
-     * @param last the index of the last entry to be handed out
+     * Returns a group's data in a store.
+     * @param last the index of the last entry to include
      */
     static Content of(LogStore store, GroupId group, RecoveredReplica replica, long last) {
         return new Content() {
@@ -73,6 +84,6 @@ interface Content {
                 return id;
             }
         }
-        throw new Refused("the snapshot of group '" + group + "' is gone");
+        throw new Refused("the snapshot of group '" + group + "' is missing");
     }
 }

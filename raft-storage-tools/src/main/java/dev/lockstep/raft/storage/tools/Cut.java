@@ -18,9 +18,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Makes a directory that holds less than the one at hand. A replica that was cut has forgotten what
- * it acknowledged and maybe votes, so it isn't the voter that it was: it gets an incarnation of its
- * own, and is taken in again by a change of the membership.
+ * Copies a directory with truncated logs. A truncated replica has lost acknowledged entries and possibly votes, so it must not act as the same voter. It gets a new incarnation and rejoins through a membership change.
  */
 final class Cut {
     private final Directory directory;
@@ -33,7 +31,9 @@ final class Cut {
         this.into = into;
     }
 
-    /** Drops the entries of one group behind an index; the other groups stay as they are. */
+    /**
+     * Drops one group's entries after an index. Other groups are copied unchanged.
+     */
     void behind(GroupId group, long index, boolean yes) throws IOException {
         NewDirectory.check(into);
         Groups.check(directory, group);
@@ -50,20 +50,22 @@ final class Cut {
             }
             RecoveredReplica cut = store.replica(group);
             terminal.say(
-                    "Makes %s, in which %s lacks its entries from %d to %d of group '%s'.",
+                    "This will create %s, in which %s no longer has entries %d to %d " + "of group '%s'.",
                     into, cut.id(), index + 1, cut.lastIndex(), group);
             sayWhatItMeans();
-            terminal.say("The groups %s stay as they are.", living(parts).keySet());
+            terminal.say("Groups copied unchanged: %s.", living(parts).keySet());
             terminal.ask(yes);
             make(
                     identity,
                     parts,
                     StorageInspection.formerGroups(store),
-                    "cut group '" + group + "' behind index " + index);
+                    "cut group '" + group + "' after index " + index);
         }
     }
 
-    /** What is damaged may be what is cut off. */
+    /**
+     * Returns the replica to truncate. Corrupt entries are allowed only after the index.
+     */
     private static RecoveredReplica upTo(LogStore store, GroupId group, long index)
             throws IOException {
         RecoveredReplica replica = store.replica(group);
@@ -77,24 +79,21 @@ final class Cut {
         }
         if (Groups.isStateElsewhere(replica)) {
             throw new Refused(
-                    "the state machine of group '"
-                            + group
-                            + "' keeps its state in a store of its own, which holds what would be cut"
-                            + " off here. Nothing was changed. To begin anew with this group alone, start"
-                            + " the host, call RaftHost.removeThoughMember for the group before it is"
-                            + " opened, open it, and take the node in again by changeMembers (replace).");
+                    "cannot cut group '" + group + "': its state machine has its own durable store, which would " + "still reflect the dropped entries. Nothing was changed. To reset" + " only this group, start the host, call " + "RaftHost.removeThoughMember before opening the group, open it, " + "and rejoin with changeMembers (replace).");
         }
         checkRange(group, replica, index);
         return replica;
     }
 
-    /** Drops what the damage of the log has made useless, of the groups that it touched. */
+    /**
+     * Truncates each group that lost data to corruption.
+     */
     void atDamage(boolean yes) throws IOException {
         NewDirectory.check(into);
         HostIdentity identity = directory.identity();
         Survey survey = directory.survey();
         if (survey.damages().isEmpty()) {
-            throw new Refused(directory.path() + " isn't damaged; nothing was changed");
+            throw new Refused(directory.path() + " is not damaged; nothing was changed");
         }
         StoredDamage first = survey.damages().get(0);
         terminal.say(
@@ -108,7 +107,7 @@ final class Cut {
             Map<GroupId, Part> parts = salvage.parts();
             checkNeeded(parts);
             terminal.say(
-                    "Makes %s of that. The groups %s stay as they are.",
+                    "This will create %s with the data listed above. Groups copied " + "unchanged: %s.",
                     into, living(parts).keySet());
             sayWhatItMeans();
             terminal.ask(yes);
@@ -123,29 +122,21 @@ final class Cut {
     private void checkNeeded(Map<GroupId, Part> parts) throws IOException {
         if (parts.isEmpty()) {
             throw new Refused(
-                    "nothing can be kept of any group. Nothing was changed. Keep "
-                            + directory.path()
-                            + " aside and start from an empty directory.");
+                    "no group can be salvaged. Nothing was changed. Move " + directory.path() + " away and start the host from an empty directory.");
         }
         boolean isAll =
                 parts.keySet().containsAll(directory.survey().groups())
                         && directory.survey().nameless().isEmpty();
         if (isAll && living(parts).size() == parts.size()) {
             throw new Refused(
-                    directory.path()
-                            + " is damaged where nothing is needed any more, or where another place says the same: a host"
-                            + " opens it without loss, and so do 'export', 'recover' and 'cut --group'. There is nothing to"
-                            + " cut, and nothing was changed.");
+                    "the damage in " + directory.path() + " affects only obsolete or redundant data. A host opens it " + "without loss, and so do 'export', 'recover' and 'cut --group'. " + "There is nothing to cut, and nothing was changed.");
         }
     }
 
     private void sayWhatItMeans() {
         terminal.say(
-                "What is dropped may have been acknowledged; then it is lost unless another replica holds it. A replica that"
-                        + " was cut isn't the voter that it was: it gets a new incarnation, has no vote, and is taken in"
-                        + " again by changeMembers (replace), which needs a majority of the others. Where there is none,"
-                        + " 'recover' goes on with it alone.");
-        terminal.say("No host starts from %s any more; its files stay.", directory.path());
+                "Dropped entries may have been acknowledged; they are lost unless " + "another replica has them. A truncated replica gets a new incarnation" + " and cannot vote until it rejoins with changeMembers (replace), " + "which requires a quorum without it. If there is no such quorum, use " + "'recover' to continue with this replica alone.");
+        terminal.say("%s will be retired: its files are kept, but no host can start from it.", directory.path());
     }
 
     private static void checkRange(GroupId group, RecoveredReplica replica, long index)
@@ -153,15 +144,7 @@ final class Cut {
         long least = replica.snapshot() == null ? 0 : replica.snapshot().position().index();
         if (index < least || index >= replica.lastIndex()) {
             throw new Refused(
-                    "group '"
-                            + group
-                            + "' can be cut behind an index from "
-                            + least
-                            + ", where its snapshot stands, to "
-                            + (replica.lastIndex() - 1)
-                            + ", before its last entry; not behind "
-                            + index
-                            + ". Nothing was changed.");
+                    "cannot cut group '" + group + "' after index " + index + ": --after must be between " + least + " (the snapshot index) and " + (replica.lastIndex() - 1) + " (the index before the last entry). Nothing was changed.");
         }
     }
 
@@ -187,8 +170,8 @@ final class Cut {
                 RecoveredReplica replica = part.replica();
                 HardState hardState = replica.hardState();
                 if (!part.lives()) {
-                    // The vote was the old incarnation's; the term is kept, since entries are of
-                    // it.
+                    // The vote belonged to the old incarnation. Keep the term, because the log may
+                    // contain entries from it.
                     hardState =
                             new HardState(hardState.term(), null, hardState.longestPromiseNanos());
                     made.store().replica(group, replica.id().isWitness());
@@ -203,6 +186,6 @@ final class Cut {
                     directory.path(),
                     Audit.now(what + ", from " + directory.path() + " into " + into));
         }
-        terminal.say("%s is made. Start node %s from it.", into, identity.node());
+        terminal.say("Created %s. Start node %s from it.", into, identity.node());
     }
 }

@@ -8,11 +8,14 @@ import dev.lockstep.raft.storage.StoredDamage;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
-/** The directory of a host that is down, locked for as long as a command takes. */
+/**
+ * The data directory of a stopped host. It is locked until closed, so that a tool and a host never use it at the same time.
+ */
 final class Directory implements Closeable {
     private static final int VIEW_SEGMENT_BYTES = 8 << 10;
 
@@ -25,26 +28,36 @@ final class Directory implements Closeable {
         this.lock = lock;
     }
 
-    static Directory reading(Path path) throws IOException {
-        checkThere(path);
-        return new Directory(path, DirectoryLock.shared(path));
-    }
+/** Opens a directory with a shared lock. Creates no file, so the directory may be read-only. */
+static Directory reading(Path path) throws IOException {
+checkThere(path);
+try { return lock(path, true); } catch (NoSuchFileException e) {
+return new Directory(path, () -> {}); // no host has ever used it
+}}
 
-    /** For commands behind which the directory isn't to be used any more. */
-    static Directory leaving(Path path) throws IOException {
-        checkThere(path);
-        return new Directory(path, DirectoryLock.exclusive(path));
-    }
+/** Opens a directory with an exclusive lock, for commands that change or retire it. */
+static Directory leaving(Path path) throws IOException {
+checkThere(path);
+return lock(path, false);
+}
 
-    /** The same on a disk that may take no writes any more. */
-    static Directory rescuing(Path path, Terminal terminal) throws IOException {
-        checkThere(path);
-        return new Directory(path, DirectoryLock.asFarAsPossible(path, terminal));
-    }
+/** Opens a directory on a failing disk. If the disk is not writable, falls back to a shared lock, which also excludes hosts, and then to no lock and a warning. */
+static Directory rescuing(Path path, Terminal terminal) throws IOException {
+try { return leaving(path); } catch (Refused e) { throw e; } catch (IOException unwritable) {
+try { return reading(path); } catch (Refused e) { throw e; } catch (IOException e) {
+terminal.say("Cannot lock %s (%s). MAKE SURE THAT NO HOST IS RUNNING IN IT: " + "its writes would be missing from the copy.", path, e.getMessage());
+return new Directory(path, () -> {});
+}}}
+
+private static Directory lock(Path path, boolean shared) throws IOException {
+Closeable lock = StorageInspection.lock(path, shared);
+if (lock == null) { throw new Refused(path + " is in use: a host or another tool holds its lock. Nothing was " + "read or changed. Stop the host first; the files of a running host " + "cannot be read consistently."); }
+return new Directory(path, lock);
+}
 
     private static void checkThere(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
-            throw new Refused(path + " is no directory");
+            throw new Refused(path + " is not a directory");
         }
     }
 
@@ -57,19 +70,14 @@ final class Directory implements Closeable {
     }
 
     /**
-     * @throws IOException also when there is none, with the segments there: it was lost
+     * Reads the host's identity.
+     * @throws IOException if the identity file is missing or corrupt
      */
     HostIdentity identity() throws IOException {
         HostIdentity identity = StorageInspection.identity(view());
         if (identity == null) {
             throw new Refused(
-                    path
-                            + " has no identity, so no host starts from it and nobody knows whose"
-                            + " it is. When a tool has made another directory of it, its file '"
-                            + Audit.FILE
-                            + "' says so, and '"
-                            + NewDirectory.RETIRED
-                            + "' is its identity. Nothing was changed.");
+                    path + " has no identity file, so its owner is unknown and no host can " + "start from it. If this tool retired the directory, the file '" + Audit.FILE + "' records that, and the identity is in '" + NewDirectory.RETIRED + "'. Nothing was changed.");
         }
         return identity;
     }
@@ -85,24 +93,24 @@ final class Directory implements Closeable {
     }
 
     /**
-     * The log as a host finds it: of a damaged one, each replica says what is lost of it, which may
-     * be nothing ({@link Groups#whole}).
-     *
-     * @throws dev.lockstep.raft.model.StorageException when a host refuses it
+     * Opens the log with the same recovery as a host. After corruption, each replica reports its own losses, if any; see {@link Groups#whole}.
+     * @throws dev.lockstep.raft.model.StorageException if a host would refuse to open the log
      */
     LogStore open() throws IOException {
         HostIdentity identity = identity();
         return storage(view()).open(identity.cluster(), identity.node());
     }
 
-    /** The log before its first damage by which something is lost. */
+    /**
+     * Opens the part of the log before the first corruption that loses data.
+     */
     LogStore openBeforeDamage() throws IOException {
         @Nullable StoredDamage first =
                 survey().damages().stream().filter(StoredDamage::isLoss).findFirst().orElse(null);
         ViewDisk view = first == null ? view() : ViewDisk.before(path, first.file(), first.from());
         if (first != null && StorageInspection.segments(view).isEmpty()) {
             throw new Refused(
-                    "nothing of the log stands before its first damage, in " + first.file());
+                    "the log has no data before the first damage, in " + first.file());
         }
         HostIdentity identity = identity();
         return StorageInspection.openBeginning(storage(view), identity.cluster(), identity.node());

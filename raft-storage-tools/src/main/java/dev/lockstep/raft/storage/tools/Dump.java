@@ -20,7 +20,7 @@ final class Dump implements LogVisitor {
     private boolean whole = true;
 
     /**
-     * @param from the first index of the entries to print; other records are printed when it is 0
+     * @param from the first entry index to print; records other than entries are printed only if it is 0
      */
     Dump(Terminal terminal, GroupId group, long from, long to, boolean payload) {
         this.terminal = terminal;
@@ -30,7 +30,9 @@ final class Dump implements LogVisitor {
         this.payload = payload;
     }
 
-    /** Returns whether the log is whole. */
+    /**
+     * Prints the records and returns whether the log is intact.
+     */
     boolean run(Directory directory) throws IOException {
         StorageInspection.walk(directory.view(), directory.identity().incarnation(), this);
         terminal.say("%d records", records);
@@ -76,6 +78,6 @@ final class Dump implements LogVisitor {
 
     @Override
     public void unfinished(String file, long offset) {
-        terminal.say("%s:%d the remains of a write that a crash interrupted", file, offset);
+        terminal.say("%s:%d incomplete write, interrupted by a crash", file, offset);
     }
 }

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Writes what a replica holds of its group into one file. */
+/**
+ * Writes a replica's snapshot and log to a backup file.
+ */
 final class Export {
     private final Directory directory;
     private final Terminal terminal;
@@ -33,10 +35,7 @@ final class Export {
             Configuration members = Inspect.membership(replica);
             if (founding == null || !founding.complete() || members == null) {
                 throw new Refused(
-                        "group '"
-                                + group
-                                + "' was never founded as far as this replica knows, so it holds nothing that was"
-                                + " acknowledged. Nothing was written.");
+                        "group '" + group + "' never finished bootstrapping on this replica, so there is " + "no acknowledged data to export. Nothing was written.");
             }
             Content content = Content.of(store, group, replica, replica.lastIndex());
             List<SnapshotId> snapshots = store.snapshots().list(group);
@@ -56,7 +55,7 @@ final class Export {
                             replica.lastIndex() - content.base().index());
             BackupWriter.write(file, head, content);
             terminal.say(
-                    "%s: group '%s' up to %s, %d bytes: a snapshot of %d bytes at %s and %d entries behind it",
+                    "%s: group '%s' up to %s, %d bytes: a snapshot of %d bytes at %s " + "and %d entries after it",
                     file,
                     group,
                     head.last(),
@@ -65,12 +64,10 @@ final class Export {
                     content.base(),
                     head.entries());
             terminal.say(
-                    "It holds what this replica holds. What a majority without it acknowledged is not in it, and its last"
-                            + " entries may never have been acknowledged.");
+                    "The backup contains only this replica's data. Entries committed " + "without this replica are missing, and its last entries may never" + " have been acknowledged.");
             if (snapshotBytes == 0) {
                 terminal.say(
-                        "There is no snapshot in it, so a restore can raise the index but little. Better: take a snapshot"
-                                + " (RaftGroup.snapshot), and export again.");
+                        "The backup has no snapshot, which limits how far a restore " + "can raise the index. If possible, take a snapshot " + "(RaftGroup.snapshot) and export again.");
             }
         }
     }

@@ -3,33 +3,38 @@ package dev.lockstep.raft.storage.tools;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By how much positions are raised in a cluster that goes on from an older one, so that no fencing
- * token is given out twice: up to what the present time says. That is above all that the lost one
- * gave out since, and a cluster that is made later of the same past is above this one, as long as
- * nobody elects, or appends a thousand entries, in each millisecond.
+ * Computes how far a restore or recovery raises terms and indexes, so that no fencing token is issued twice.
+ *
+ * <p>By default they are raised to values derived from the current time. These exceed all positions of the lost cluster and of earlier restores, provided that a cluster averages less than one election and 1,000 entries per millisecond.
  */
 final class Floor {
-    /** More than any cluster appends in years; the numbers stay readable in decimal. */
+    /**
+     * More entries than a cluster appends in years. A power of ten keeps indexes readable.
+     */
     static final long LEAST_INDEX = 1_000_000_000_000L;
 
     static final long LEAST_TERM = 1_000_000;
 
-    /** So that indexes stay exact where others take them for floating-point numbers. */
+    /**
+     * Small enough that indexes stay exact in clients that store them as doubles.
+     */
     private static final long INDEXES_PER_MILLI = 1_000;
 
     private Floor() {}
 
     /**
-     * @param last the term that is raised
-     * @param given what the operator wants; null for what suits
+     * Returns the offset to add to terms.
+     * @param last the term to raise
+     * @param given the operator's offset, or null for the default
      */
     static long ofTerm(long last, @Nullable Long given) {
         return given != null ? given : by(System.currentTimeMillis() - last, LEAST_TERM);
     }
 
     /**
-     * @param first the first index that is raised
-     * @param given what the operator wants; null for what suits
+     * Returns the offset to add to indexes.
+     * @param first the first index to raise
+     * @param given the operator's offset, or null for the default
      */
     static long ofIndex(long first, @Nullable Long given) {
         return given != null
@@ -37,7 +42,9 @@ final class Floor {
                 : by(System.currentTimeMillis() * INDEXES_PER_MILLI - first, LEAST_INDEX);
     }
 
-    /** A past that is ahead of this clock was given a floor by hand, or by another clock. */
+    /**
+     * Falls back to a fixed offset if a manual floor or another clock has already raised the position beyond this clock.
+     */
     private static long by(long toNow, long least) {
         return toNow > 0 ? toNow : least;
     }

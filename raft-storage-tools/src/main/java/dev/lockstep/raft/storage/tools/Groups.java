@@ -11,7 +11,9 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The groups that a command was told to work on. */
+/**
+ * Selects the groups for a command and checks that their replicas are usable.
+ */
 final class Groups {
     private Groups() {}
 
@@ -19,19 +21,13 @@ final class Groups {
         List<GroupId> all = directory.survey().groups();
         if (!all.contains(group)) {
             throw new Refused(
-                    directory.path()
-                            + " holds no group '"
-                            + group
-                            + "'; it holds "
-                            + all
-                            + ". Nothing was changed.");
+                    directory.path() + " contains no group '" + group + "'; its groups are " + all + ". Nothing was changed.");
         }
     }
 
     /**
-     * A group's replica, of which nothing is lost.
-     *
-     * @throws StorageException when some of it is: what a host makes of it then isn't what was here
+     * Returns a group's replica if it is intact.
+     * @throws StorageException if data was lost, so that the recovered replica differs from the stored one
      */
     static RecoveredReplica whole(LogStore store, GroupId group) throws IOException {
         RecoveredReplica replica = store.replica(group);
@@ -42,21 +38,21 @@ final class Groups {
         return replica;
     }
 
-    /** What is lost of a replica; null when nothing is. */
+    /**
+     * Returns the fault that describes the replica's data loss, or null if it is intact.
+     */
     static @Nullable Fault loss(RecoveredReplica replica) {
         Fault loss = replica.damage();
         Fault before = replica.beganAnew();
-        // One that lives on since an earlier damage has heard of a term; one that was removed
-        // before
-        // lacks nothing.
+        // A replica that has run since an earlier reset has a term above 0. A replica that was
+        // reset because it had been removed has lost nothing.
         boolean isNew = before != null && before.code() != Fault.Code.AMNESIA;
         return loss == null && isNew && replica.hardState().term() == 0 ? before : loss;
     }
 
     /**
-     * As {@link #whole}.
-     *
-     * @throws Refused when something of the group is lost
+     * As {@link #whole}, with an error for the operator.
+     * @throws Refused if the group has lost data
      */
     static RecoveredReplica unaffected(LogStore store, GroupId group) throws IOException {
         try {
@@ -68,49 +64,35 @@ final class Groups {
 
     static Refused affected(GroupId group, StorageException why) {
         return new Refused(
-                "the damage of this directory touched group '"
-                        + group
-                        + "': "
-                        + why.getMessage()
-                        + " The tool changed nothing. 'verify' says which groups are affected; 'cut --at-damage' makes a"
-                        + " directory of what is left of those, in which the others stay as they are.");
+                "the damage in this directory affects group '" + group + "': " + why.getMessage() + " The tool changed nothing. Run 'verify' to list the affected groups," + " or 'cut --at-damage' to create a directory with their remaining " + "data and the other groups unchanged.");
     }
 
     /**
-     * A witness knows who votes and what was acknowledged, and holds none of it; and a replica
-     * whose state machine keeps its state itself holds the newest part only.
+     * Rejects replicas whose directory lacks the full state. A witness stores no commands, and a state machine with its own durable store leaves only recent entries here.
      */
     static void checkFull(GroupId group, RecoveredReplica replica) throws IOException {
         if (replica.id().isWitness()) {
             throw new Refused(
-                    replica.id()
-                            + " is a witness of group '"
-                            + group
-                            + "': it holds no commands and no state, so nothing can be made of it. Nothing was changed. Take"
-                            + " the directory of a full replica, or name the other groups.");
+                    replica.id() + " is a witness of group '" + group + "' and stores no commands or state. Nothing was changed. Use the " + "directory of a full replica, or select other groups with " + "--group.");
         }
         SnapshotMeta snapshot = replica.snapshot();
         if (snapshot != null && isStateElsewhere(replica)) {
             throw new Refused(
-                    "the snapshot of "
-                            + snapshot.position()
-                            + " of group '"
-                            + group
-                            + "' holds no state: the state machine of "
-                            + replica.id()
-                            + " keeps that durably in a store of its own, which is of use to that replica alone, so"
-                            + " nothing can be made of the log behind it. Nothing was changed. Back up what the"
-                            + " application keeps by its own means, or name the other groups.");
+                    "the snapshot at " + snapshot.position() + " of group '" + group + "' holds no state: the state machine of " + replica.id() + " has its own durable store, which only that replica can use, and" + " the log after the snapshot is not enough to rebuild it. Nothing" + " was changed. Back up that store with the application's tools, " + "or select other groups with --group.");
         }
     }
 
-    /** Whether its state machine keeps the state, in a store of its own. */
+    /**
+     * Returns whether the state machine has its own durable store.
+     */
     static boolean isStateElsewhere(RecoveredReplica replica) {
         SnapshotMeta snapshot = replica.snapshot();
         return snapshot != null && snapshot.byReference();
     }
 
-    /** Those that were named, or all where none was. */
+    /**
+     * Returns the named groups, or all groups if none is named.
+     */
     static List<GroupId> chosen(Directory directory, Collection<GroupId> named) throws IOException {
         for (GroupId group : named) {
             check(directory, group);

@@ -17,7 +17,9 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Says who a directory's host is, and what it holds of each group. */
+/**
+ * Prints a directory's host identity and the state of each group.
+ */
 final class Inspect {
     private final Directory directory;
     private final Terminal terminal;
@@ -27,7 +29,9 @@ final class Inspect {
         this.terminal = terminal;
     }
 
-    /** Returns whether the log is whole. */
+    /**
+     * Prints the report and returns whether the log is intact.
+     */
     boolean run() throws IOException {
         HostIdentity identity = directory.identity();
         terminal.say(
@@ -43,7 +47,7 @@ final class Inspect {
         boolean whole = survey.damages().isEmpty();
         if (!whole) {
             terminal.say(
-                    "  DAMAGED in %d places, first in %s at offset %d. What follows is what a host finds. See 'verify'.",
+                    "  DAMAGED in %d places, first in %s at offset %d. Showing the " + "state that a host would recover. Run 'verify' for details.",
                     survey.damages().size(),
                     survey.damages().get(0).file(),
                     survey.damages().get(0).offset());
@@ -64,7 +68,7 @@ final class Inspect {
                 throw e;
             }
             terminal.say(
-                    "  A host refuses it (%s); what stands before the first damage is shown.",
+                    "  A host would refuse to open this log (%s). Showing the state " + "before the first damage.",
                     e.getMessage());
             return directory.openBeforeDamage();
         }
@@ -74,11 +78,11 @@ final class Inspect {
         try {
             for (HostIdentity peer : StorageInspection.peers(directory.view(), host.cluster())) {
                 terminal.say(
-                        "  saw node %s in boot %d of its directory %s",
+                        "  peer %s: last seen at boot %d of incarnation %s",
                         peer.node(), peer.boot(), peer.incarnation());
             }
         } catch (StorageException e) {
-            terminal.say("  what it saw of its peers can't be read: %s", e.getMessage());
+            terminal.say("  cannot read the peer boot records: %s", e.getMessage());
         }
     }
 
@@ -88,12 +92,12 @@ final class Inspect {
         try {
             replica = store.replica(group);
         } catch (IOException e) {
-            terminal.say("  can't be opened: %s", e.getMessage());
+            terminal.say("  cannot be opened: %s", e.getMessage());
             return;
         }
         Fault loss = Groups.loss(replica);
         if (loss != null && replica.damage() == null) {
-            terminal.say("  can't go on as what it was: %s", loss.message());
+            terminal.say("  will be reset with a new incarnation: %s", loss.message());
             return;
         }
         terminal.say("  replica %s", replica.id());
@@ -115,7 +119,7 @@ final class Inspect {
                 replica.hardState().vote() == null ? "none" : replica.hardState().vote(),
                 replica.hardState().longestPromiseNanos() / 1_000_000);
         terminal.say(
-                "  log: entries %d to %d, behind %s",
+                "  log: entries %d to %d, after %s",
                 replica.base().index() + 1, replica.lastIndex(), replica.base());
         for (SnapshotId snapshot : store.snapshots().list(group)) {
             terminal.say("  snapshot %s, %d bytes", snapshot.position(), snapshot.bytes());
@@ -135,7 +139,9 @@ final class Inspect {
         }
     }
 
-    /** The one at the log's end; null before the group is founded. */
+    /**
+     * Returns the configuration at the end of the log, or null before bootstrap.
+     */
     static @Nullable Configuration membership(RecoveredReplica replica) {
         SnapshotMeta snapshot = replica.snapshot();
         Founding founding = replica.founding();

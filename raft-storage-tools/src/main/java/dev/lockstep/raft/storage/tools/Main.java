@@ -4,11 +4,16 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.Charset;
 
-/** The command {@code lockstep-storage}. */
+/**
+ * The entry point of the {@code lockstep-storage} command.
+ */
 public final class Main {
     private Main() {}
 
-    /** Ends the process with the exit code that {@code lockstep-storage help} lists. */
+    /**
+     * Runs a command, then exits the JVM with one of the codes that {@code lockstep-storage help} lists.
+     * @param arguments the subcommand and its options
+     */
     public static void main(String[] arguments) {
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));

@@ -23,12 +23,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory that a command makes. It is filled under another name, and gets its own when all of
- * it is durable and the directory that it takes the place of can't be started any more: so a crash
- * leaves one of them to be used, or none yet, and never both.
+ * The directory that a command creates. It is written under a temporary name and renamed only after its contents are durable and the source directory is retired. After a crash, a host can therefore start from at most one of the two.
  *
- * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled
- * through a subdirectory whose files are then moved up, the identity last.
+ * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled through a subdirectory whose files are then moved up, the identity last.
  */
 final class NewDirectory implements Closeable {
     private static final String UNFINISHED = ".unfinished";
@@ -52,27 +49,22 @@ final class NewDirectory implements Closeable {
         Path unfinished = unfinished(target);
         if (Files.exists(unfinished, LinkOption.NOFOLLOW_LINKS)) {
             throw new Refused(
-                    unfinished
-                            + " is left of a command that was interrupted. If the directory that it was made from has"
-                            + " lost its identity to '"
-                            + RETIRED
-                            + "', rename that back; then delete what is left, and try again. Nothing was changed.");
+                    unfinished + " was left by an interrupted command. If the source directory contains '" + RETIRED + "', rename that file back to '" + IDENTITY + "'. Then delete the leftover directory and retry. Nothing was changed.");
         }
         if (Files.exists(target) && !(Files.isDirectory(target) && Directories.isEmpty(target))) {
             throw new Refused(
-                    path
-                            + " exists and is not an empty directory. Nothing was changed. Name a"
-                            + " new or empty directory.");
+                    path + " exists and is not an empty directory. Nothing was changed. " + "Choose a new or empty directory.");
         }
         Path parent = target.getParent();
         if (parent == null || !Files.isDirectory(parent)) {
-            throw new Refused(parent + " is no directory, so " + path + " can't be made there");
+            throw new Refused("cannot create " + path + ": " + parent + " is not a directory");
         }
     }
 
     /**
-     * @param living replicas that go on as who they were
-     * @param former the {@link StorageInspection#formerGroups} of the directory that it replaces
+     * Starts writing a new directory.
+     * @param living the replicas that keep their incarnations
+     * @param former the {@link StorageInspection#formerGroups} of the source directory
      */
     static NewDirectory at(
             Path path,
@@ -90,7 +82,9 @@ final class NewDirectory implements Closeable {
                 StorageInspection.moveInto(storage, cluster, node, living, former));
     }
 
-    /** The first of a new cluster: whatever was known of groups of the old one means nothing. */
+    /**
+     * Starts writing the first directory of a new cluster, which inherits no group history.
+     */
     static NewDirectory ofNewCluster(Path path, ClusterId cluster, NodeId node) throws IOException {
         return at(path, cluster, node, Map.of(), new TreeSet<>());
     }
@@ -100,10 +94,9 @@ final class NewDirectory implements Closeable {
     }
 
     /**
-     * Puts it in place.
-     *
-     * @param left the directory that no host may use any more; null when there is none
-     * @param audit what was done, by whom and when
+     * Syncs the directory, retires the source and moves the directory into place.
+     * @param left the directory to retire, or null if there is none
+     * @param audit the record to append to both directories
      */
     void finish(@Nullable Path left, Audit audit) throws IOException {
         store.close();
@@ -114,18 +107,22 @@ final class NewDirectory implements Closeable {
         publish(unfinished, path);
     }
 
-    /** Returns once all files of a directory that was filled are durable there, and its name is. */
+    /**
+     * Appends the audit record and syncs the temporary directory and its parent.
+     */
     static void settle(Path unfinished, Audit audit) throws IOException {
         audit.appendTo(unfinished);
         Directories.sync(unfinished);
         syncParentOf(unfinished);
     }
 
-    /** Gives it its own name. What it takes the place of can't be started any more. */
+    /**
+     * Moves the temporary directory into place. The source must be retired first.
+     */
     static void publish(Path unfinished, Path path) throws IOException {
         Path target = resolve(path);
         if (target.equals(unfinished.getParent())) {
-            Closeable lock = DirectoryLock.exclusive(target);
+            Closeable lock = Directory.leaving(target);
             try (lock) {
                 moveUp(unfinished, target);
             }
@@ -164,14 +161,15 @@ final class NewDirectory implements Closeable {
         Directories.sync(target);
     }
 
-    /** Keeps hosts from starting from a directory; its files stay. */
+    /**
+     * Prevents hosts from starting from a directory, without deleting its files.
+     */
     static void retire(Path left, Audit audit) throws IOException {
         audit.appendTo(left);
         Files.move(left.resolve(IDENTITY), left.resolve(RETIRED), StandardCopyOption.ATOMIC_MOVE);
         Directories.sync(left);
     }
 
-    /** Whether a file says who the host of its directory is. */
     static boolean isIdentity(Path file) {
         return file.endsWith(IDENTITY);
     }

@@ -17,7 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Goes on with one surviving replica of groups that have lost their quorum for good. */
+/**
+ * Creates a new cluster from one surviving replica of groups that have permanently lost their quorum.
+ */
 final class Recover {
     private final Directory directory;
     private final Terminal terminal;
@@ -30,8 +32,8 @@ final class Recover {
     }
 
     /**
-     * @param named the groups to go on with; all when it is empty
-     * @param termFloor null for what suits each
+     * @param named the groups to recover, or empty for all
+     * @param termFloor the offset to add to terms, or null for the default
      */
     void run(ClusterId cluster, List<GroupId> named, @Nullable Long termFloor, boolean yes)
             throws IOException {
@@ -39,10 +41,7 @@ final class Recover {
         HostIdentity identity = directory.identity();
         if (cluster.equals(identity.cluster())) {
             throw new Refused(
-                    "the cluster must get another name than '"
-                            + cluster
-                            + "': members that were given up and come back would mix their log with what goes on here."
-                            + " Nothing was changed. Give it a new name.");
+                    "the new cluster cannot reuse the name '" + cluster + "': old members that return could mix their logs with the " + "recovered one. Nothing was changed. Choose a new name.");
         }
         try (LogStore store = directory.open()) {
             TreeMap<GroupId, RecoveredReplica> replicas = new TreeMap<>();
@@ -56,7 +55,7 @@ final class Recover {
                 Founding founding = replica.founding();
                 if (founding == null || !founding.complete()) {
                     terminal.say(
-                            "group '%s' was never founded completely: left out, nothing of it was acknowledged",
+                            "group '%s' is left out: it never finished bootstrapping," + " so no write was acknowledged",
                             group);
                 } else {
                     replicas.put(group, replica);
@@ -66,33 +65,31 @@ final class Recover {
             for (GroupId group : directory.survey().groups()) {
                 if (!chosen.contains(group)) {
                     terminal.say(
-                            "group '%s' is left out: it begins empty in the new directory", group);
+                            "group '%s' is left out: it will start empty in the new directory", group);
                 }
             }
             for (long key : directory.survey().nameless()) {
                 terminal.say(
-                        "group %s is left out: damage has left no more of it than some records",
+                        "group %s is left out: only some of its records survived the damage",
                         directory.survey().name(key));
             }
             if (replicas.isEmpty()) {
-                throw new Refused("there is no group to go on with; nothing was changed");
+                throw new Refused("there is no group to recover; nothing was changed");
             }
             terminal.say(
-                    "Makes %s: node %s of the new cluster %s, the only voter of %s. No host starts from %s any more; its"
-                            + " files stay. The other members of these groups must stay down, for good.",
+                    "This will create %s for node %s of the new cluster %s, as the " + "only voter of %s. %s will be retired: its files are kept, but no" + " host can start from it. The other members of these groups must " + "stay down permanently.",
                     into, identity.node(), cluster, replicas.keySet(), directory.path());
             terminal.ask(yes);
             make(cluster, identity, store, replicas, termFloor);
         }
         terminal.say(
-                "%s is made; what was done stands in its file '%s' and in the log. Start node %s of cluster %s from it;"
-                        + " the other hosts start from empty directories and join by changeMembers.",
+                "Created %s. The recovery is recorded in its file '%s' and in the " + "log. Start node %s of cluster %s from it, then start the other hosts" + " from empty directories and add them with changeMembers.",
                 into, Audit.FILE, identity.node(), cluster);
     }
 
     /**
-     * @return null when the damage of the directory touched a group that wasn't named
-     * @throws Refused when it was named
+     * Returns a group's replica, or null if it has lost data and was not explicitly selected.
+     * @throws Refused if it has lost data and was explicitly selected
      */
     private @Nullable RecoveredReplica find(LogStore store, GroupId group, boolean named)
             throws IOException {
@@ -103,11 +100,10 @@ final class Recover {
                 throw Groups.affected(group, e);
             }
             terminal.say(
-                    "group '%s' IS LEFT OUT, since the damage of this directory touched it: %s",
+                    "group '%s' IS LEFT OUT because it is damaged: %s",
                     group, e.getMessage());
             terminal.say(
-                    "  To go on with what is left of it, too: don't agree here, 'cut --at-damage' first, and 'recover' from"
-                            + " the directory which that makes.");
+                    "  To include its remaining data, cancel now, run 'cut " + "--at-damage', and run 'recover' on the resulting directory.");
             return null;
         }
     }
@@ -127,20 +123,7 @@ final class Recover {
                 long last = replica.hardState().term();
                 long term = Math.addExact(last, Floor.ofTerm(last, termFloor)) + 1;
                 String act =
-                        "group '"
-                                + each.getKey()
-                                + "' had lost its quorum, and goes on with what "
-                                + replica.id()
-                                + " of cluster "
-                                + identity.cluster()
-                                + " held, up to index "
-                                + replica.lastIndex()
-                                + ", as the only voter of cluster "
-                                + cluster
-                                + " in term "
-                                + term
-                                + "; members were "
-                                + members(replica);
+                        "group '" + each.getKey() + "' had lost its quorum and was recovered from " + replica.id() + " of cluster " + identity.cluster() + ", up to index " + replica.lastIndex() + ", as the only voter of cluster " + cluster + " in term " + term + "; members were " + members(replica);
                 new Transplant(made.store(), each.getKey())
                         .foundAnew(
                                 content,
@@ -173,23 +156,21 @@ final class Recover {
                 replica.hardState().term(),
                 members(replica));
         terminal.say(
-                "  LOST: every entry behind index %d that the others acknowledged without it. Their clients were told that"
-                        + " those are durable.",
+                "  LOST: every entry after index %d that was committed without this " + "replica, even though clients were told that it was durable.",
                 replica.lastIndex());
         terminal.say(
-                "  Entries up to there that nobody acknowledged take effect now. Indexes behind %d are given out again,"
-                        + " in a higher term: where the index alone is a fencing token, 'export' and 'restore' instead.",
+                "  Unacknowledged entries up to that index will take effect. Indexes " + "after %d will be reused in a higher term. If you use the index alone" + " as a fencing token, use 'export' and 'restore' instead.",
                 replica.lastIndex());
         if (members != null && !members.membership().voters().contains(replica.id())) {
             terminal.say(
-                    "  IT IS NO VOTER of its group: it may lack any entry. Look for a directory of a voter first.");
+                    "  This replica is NOT A VOTER, so any entry may be missing. Use " + "a voter's directory if one survives.");
         } else if (members != null && members.membership().voters().size() == 1) {
-            terminal.say("  It is the only voter: this group hasn't lost its quorum.");
+            terminal.say("  This replica is the only voter, so the group has not lost its quorum.");
         }
     }
 
     private static String members(RecoveredReplica replica) {
         Configuration members = Inspect.membership(replica);
-        return members == null ? "not known" : members.membership().replicas().toString();
+        return members == null ? "unknown" : members.membership().replicas().toString();
     }
 }

@@ -2,7 +2,9 @@ package dev.lockstep.raft.storage.tools;
 
 import java.io.IOException;
 
-/** The tool won't or can't do what it was asked; the message says why and what to do. */
+/**
+ * Signals that a command was refused. The message gives the operator the reason and the next step.
+ */
 final class Refused extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a directory away from a disk that doesn't read all of it any more. What isn't read becomes
- * bytes of 255, which no host takes for something that was never written: it is damage, and costs
- * the groups that it touches, and no other.
+ * Copies a directory from a disk with read errors. Unreadable ranges are filled with 0xFF, which a host cannot mistake for unwritten space. They are detected as corruption and affect only the groups with data there.
  */
 final class Rescue {
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** So much is given up at once: the system reads no less. */
+    /**
+     * The unit of loss: the operating system reads whole pages.
+     */
     private static final int PAGE_BYTES = 4096;
 
     private static final byte UNREAD = (byte) 255;
@@ -36,13 +36,17 @@ final class Rescue {
     private long unreadBytes;
     private int unopenedFiles;
 
-    /** A file of the failing disk. */
+    /**
+     * A file on the failing disk.
+     */
     interface Source extends Closeable {
         /** As {@link FileChannel#read(ByteBuffer, long)}. */
         int read(ByteBuffer into, long position) throws IOException;
     }
 
-    /** Opens files of the failing disk. */
+    /**
+     * Opens files on the failing disk.
+     */
     interface Opener {
         Source open(Path file) throws IOException;
     }
@@ -74,11 +78,9 @@ final class Rescue {
 
     void run(Directory from, boolean yes) throws IOException {
         NewDirectory.check(into);
-        HostIdentity unused = from.identity(); // no host starts from a copy without it
+        HostIdentity unused = from.identity(); // a copy is unusable without the identity
         terminal.say(
-                "Copies %s to %s, and leaves out what can't be read. Of groups that this touches votes or entries that"
-                        + " were acknowledged may be lost: they say so when the host starts from the copy, and begin anew or ask"
-                        + " the other members. No host must start from %s again. While its disk may still be mended, do that instead.",
+                "This will copy %s to %s, skipping unreadable data. Affected groups " + "may lose votes or acknowledged entries. When the host starts from " + "the copy, they report the loss and either reset or repair themselves" + " from other members. Never start a host from %s again. If the disk " + "can still be repaired, do that instead.",
                 from.path(), into, from.path());
         for (Path entry : Directories.list(from.path())) {
             if (Files.isDirectory(entry)) {
@@ -90,26 +92,21 @@ final class Rescue {
         for (Path file : files(from.path())) {
             copy(file, unfinished.resolve(file.getFileName()));
         }
-        Audit audit = Audit.now("copied " + from.path() + " to " + into + ", but for " + lost());
+        Audit audit = Audit.now("copied " + from.path() + " to " + into + ", except for " + lost());
         NewDirectory.settle(unfinished, audit);
         retire(from.path(), audit);
         NewDirectory.publish(unfinished, into);
         terminal.say(
-                "%s is made, but for %s. 'verify' says what that means for each group. Start the host from it.",
+                "Created %s, except for %s. Run 'verify' to see the effect on each " + "group, then start the host from the copy.",
                 into, lost());
     }
 
     private String lost() {
-        return unreadBytes
-                + " bytes that couldn't be read"
-                + (unopenedFiles == 0
-                        ? ""
-                        : " and " + unopenedFiles + " files that couldn't be opened");
+        return unreadBytes + " bytes that could not be read" + (unopenedFiles == 0 ? "" : " and " + unopenedFiles + " files that could not be opened");
     }
 
     /**
-     * All but directories: what can't even be looked at may be a segment. The lock stays, too: to
-     * open it would let go of it.
+     * Lists the files to copy. Entries whose type cannot be read are included, because they may be segments. The lock file is skipped: opening and closing it would release the lock.
      */
     private static List<Path> files(Path directory) throws IOException {
         try (Stream<Path> all = Files.list(directory)) {
@@ -121,22 +118,22 @@ final class Rescue {
     }
 
     /**
-     * Whether hosts take nothing from that file. A spare one becomes a segment as it is, but for
-     * its beginning: what wasn't read of it would count as damage of that.
+     * Returns whether a file holds no data that a host needs. A spare file is reused as a segment with only its start rewritten, so filler bytes in it would appear as corruption.
      */
     private static boolean isOfNoUse(Path file) {
         String name = String.valueOf(file.getFileName());
         return name.endsWith(".spare") || name.endsWith(".tmp");
     }
 
-    /** The disk may take no writes any more; then nothing but the operator keeps hosts away. */
+    /**
+     * Retires the source if its disk is still writable, and otherwise warns the operator.
+     */
     private void retire(Path left, Audit audit) {
         try {
             NewDirectory.retire(left, audit);
         } catch (IOException e) {
             terminal.say(
-                    "%s can't be marked as left behind (%s). SEE TO IT THAT NO HOST STARTS FROM IT: two with one past would"
-                            + " vote twice.",
+                    "Cannot retire %s (%s). MAKE SURE THAT NO HOST STARTS FROM IT: " + "two hosts with the same identity could vote twice in one term.",
                     left, e.getMessage());
         }
     }
@@ -153,17 +150,19 @@ final class Rescue {
         }
     }
 
-    /** Null when the disk doesn't open it. A host takes an empty file for the loss of all of it. */
+    /**
+     * Returns null if the file cannot be opened. Its copy is then empty, which a host treats as a total loss of that file.
+     */
     private @Nullable Source source(Path file) throws IOException {
         try {
             return opener.open(file);
         } catch (IOException e) {
             if (e instanceof AccessDeniedException || NewDirectory.isIdentity(file)) {
-                throw e; // the operator may have no right to, and without identity no host starts
+                throw e; // a permission error is not data loss, and the identity is essential
             }
             unopenedFiles++;
             terminal.say(
-                    "%s: can't be opened (%s), so it is empty in the copy, and all that was in it is lost",
+                    "%s: cannot be opened (%s); its copy is empty and its contents are lost",
                     file.getFileName(), e.getMessage());
             return null;
         }
@@ -182,12 +181,10 @@ final class Rescue {
         }
         if (unread > 0 && NewDirectory.isIdentity(file)) {
             throw new Refused(
-                    file
-                            + " was read a moment ago and isn't now, and without it no host starts from a copy. Nothing was"
-                            + " changed there. Try again: the disk may read it the next time.");
+                    file + " became unreadable during the copy, and no host can start " + "without it. The source directory was not changed. Retry: the " + "read error may be intermittent.");
         }
         if (unread > 0) {
-            terminal.say("%s: %d of %d bytes couldn't be read", file.getFileName(), unread, size);
+            terminal.say("%s: %d of %d bytes could not be read", file.getFileName(), unread, size);
         }
         unreadBytes += unread;
     }
@@ -204,7 +201,9 @@ final class Rescue {
         return unread;
     }
 
-    /** Whether all of that could be read. */
+    /**
+     * Reads a range and returns whether all of it was readable.
+     */
     private static boolean read(Source in, byte[] bytes, int from, int length, long at) {
         ByteBuffer target = ByteBuffer.wrap(bytes, from, length);
         try {

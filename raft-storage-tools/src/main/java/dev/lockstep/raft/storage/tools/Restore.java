@@ -13,9 +13,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Makes the first host of a new cluster out of backups, each of another group. */
+/**
+ * Creates the first host of a new cluster from backups, one per group.
+ */
 final class Restore {
-    /** Where no snapshot is in the backup, and each index costs an entry. */
+    /**
+     * The default index offset for a backup without a snapshot, where each skipped index needs a no-op entry.
+     */
     static final long LEAST_INDEX_FLOOR = 1_000_000;
 
     private static final long MOST_PADDING = 20_000_000;
@@ -25,11 +29,10 @@ final class Restore {
     private final Path into;
 
     /**
-     * One group's backup, and where it is raised to.
-     *
-     * @param padding how many entries that do nothing raise its indexes; 0 where a snapshot does
-     * @param termFloor by how much its terms are raised
-     * @param term the one that its log ends with
+     * A group's backup and its new positions.
+     * @param padding the number of no-op entries that raise the index; 0 if the backup has a snapshot
+     * @param termFloor the offset added to terms
+     * @param term the last term of the restored log
      */
     private record Raised(
             Path file,
@@ -50,15 +53,7 @@ final class Restore {
             long termFloor = Floor.ofTerm(backup.head().term(), givenTerm);
             if (!jumps && floor > MOST_PADDING) {
                 throw new Refused(
-                        file
-                                + " has no snapshot, so each index by which the floor is raised"
-                                + " costs an entry, and "
-                                + floor
-                                + " are too many; at most "
-                                + MOST_PADDING
-                                + " can be made. Nothing was changed. Give a lower --index-floor,"
-                                + " start the restored cluster where no client reaches it, take a"
-                                + " snapshot, export that, and restore it with the higher one.");
+                        file + " has no snapshot, so raising its index requires " + floor + " no-op entries; the limit is " + MOST_PADDING + ". Nothing was changed. Restore with a lower --index-floor, " + "start the cluster without clients, take a snapshot, export " + "it, and restore that backup with the higher floor.");
             }
             Renumbering renumbering =
                     new Renumbering(backup.base(), jumps ? termFloor : 0, jumps ? floor : 0);
@@ -82,8 +77,8 @@ final class Restore {
     }
 
     /**
-     * @param indexFloor null for what suits each backup
-     * @param termFloor the same
+     * @param indexFloor the offset to add to indexes, or null for the default
+     * @param termFloor the offset to add to terms, or null for the default
      */
     void run(
             ClusterId cluster,
@@ -100,35 +95,24 @@ final class Restore {
             Raised other = groups.put(raised.head().group(), raised);
             if (other != null) {
                 throw new Refused(
-                        other.file()
-                                + " and "
-                                + file
-                                + " are both of group '"
-                                + raised.head().group()
-                                + "'. Nothing was changed. Name the one that is to be restored.");
+                        other.file() + " and " + file + " are both backups of group '" + raised.head().group() + "'. Nothing was changed. Specify one backup per group.");
             }
         }
         groups.values().forEach(this::say);
         terminal.say(
-                "Restores this into %s as cluster %s, with node %s as the only voter. What the lost"
-                        + " cluster acknowledged after a backup is lost. Its hosts must stay down.",
+                "This will restore into %s as cluster %s, with node %s as the only " + "voter. Every write acknowledged after the backup is lost. The old " + "cluster's hosts must stay down.",
                 into, cluster, node);
         terminal.ask(yes);
         make(cluster, node, groups);
         terminal.say(
-                "%s is made; what was done stands in its file '%s', and at the end of each group's"
-                        + " log. Start node %s of cluster %s from it; the other hosts start from empty"
-                        + " directories and join by changeMembers.",
+                "Created %s. The restore is recorded in its file '%s' and at the end " + "of each group's log. Start node %s of cluster %s from it, then start" + " the other hosts from empty directories and add them with " + "changeMembers.",
                 into, Audit.FILE, node, cluster);
     }
 
     private static void checkName(ClusterId cluster, Backup head) throws Refused {
         if (cluster.equals(head.cluster())) {
             throw new Refused(
-                    "the new cluster must not be called '"
-                            + cluster
-                            + "' as the lost one is: hosts of the lost one that come back would be"
-                            + " taken for members. Nothing was changed. Give it a new name.");
+                    "the new cluster cannot reuse the name '" + cluster + "': old hosts that return would be mistaken for members. Nothing " + "was changed. Choose a new name.");
         }
     }
 
@@ -149,9 +133,9 @@ final class Restore {
                                         Audit.now(act).text());
                 acts.append(acts.isEmpty() ? "" : "; ")
                         .append(act)
-                        .append(", as its entry ")
+                        .append(" (recorded in entry ")
                         .append(said.index() - 1)
-                        .append(" says");
+                        .append(")");
             }
             made.finish(null, Audit.now(acts.toString()));
         }
@@ -192,9 +176,7 @@ final class Restore {
                 head.node(),
                 head.last());
         terminal.say(
-                "  Its log will end behind index %d, and its next term is above %d: positions that"
-                        + " the lost cluster gave out since the backup must lie below, or raise the"
-                        + " floors.",
+                "  The restored log will end after index %d, and the next term will " + "be above %d. If the old cluster reached these values, raise " + "--index-floor or --term-floor.",
                 raised.endIndex(), raised.term());
     }
 }

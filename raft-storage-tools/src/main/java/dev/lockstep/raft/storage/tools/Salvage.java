@@ -20,28 +20,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be kept of each group of a damaged directory. A host's own recovery says what the damage
- * costs: a group of which nothing is lost is kept as it is; one that lacks entries up to the first
- * of those; and one that can't know any more what it promised up to the first damage of the log.
+ * Determines what can be kept of each group in a damaged directory, using the host's own recovery. An intact group is kept unchanged. A group with corrupt entries is kept up to the first of them. A group that may have lost its term or vote is kept up to the first corruption in the log.
  */
 final class Salvage implements Closeable {
     private final Directory directory;
     private final Terminal terminal;
 
-    /** Null when a host refuses the log. */
+    /**
+     * The recovered log, or null if a host would refuse to open it.
+     */
     private final @Nullable LogStore found;
 
     private @Nullable LogStore before;
 
-    /** The keys of groups of which nothing is kept, though they lived here. */
+    /**
+     * The keys of groups that existed here but cannot be salvaged.
+     */
     private final TreeSet<Long> leftOut = new TreeSet<>();
 
     /**
-     * What is kept of a group.
-     *
-     * @param store where it is
-     * @param last the index of the last entry
-     * @param lives whether nothing is dropped, so that it goes on as who it was
+     * The retained part of a group.
+     * @param store the store to read it from
+     * @param last the index of the last retained entry
+     * @param lives whether nothing is dropped, so that the replica keeps its incarnation
      */
     record Part(LogStore store, RecoveredReplica replica, long last, boolean lives) {}
 
@@ -56,13 +57,15 @@ final class Salvage implements Closeable {
             return directory.open();
         } catch (StorageException e) {
             terminal.say(
-                    "A host refuses this log, so of every group only what stands before is kept: %s",
+                    "A host would refuse to open this log, so only data before the " + "first damage is kept: %s",
                     e.getMessage());
             return null;
         }
     }
 
-    /** Says of each group what is kept and what isn't. */
+    /**
+     * Returns the retained part of each group, and prints what is kept and dropped.
+     */
     Map<GroupId, Part> parts() throws IOException {
         TreeMap<GroupId, Part> parts = new TreeMap<>();
         Survey survey = directory.survey();
@@ -75,12 +78,14 @@ final class Salvage implements Closeable {
             }
         }
         for (long key : survey.nameless()) {
-            terminal.say("group %s is left out: no more than its key is known", survey.name(key));
+            terminal.say("group %s is left out: only its key is known", survey.name(key));
         }
         return parts;
     }
 
-    /** As {@link StorageInspection#formerGroups}, once {@link #parts} were looked for. */
+    /**
+     * As {@link StorageInspection#formerGroups}, plus the omitted groups. Call after {@link #parts}.
+     */
     SortedSet<Long> formerGroups() {
         SortedSet<Long> former = new TreeSet<>(leftOut);
         LogStore opened = found == null ? before : found;
@@ -88,7 +93,7 @@ final class Salvage implements Closeable {
             former.addAll(StorageInspection.formerGroups(opened));
         }
         if (found == null) {
-            former.add(0L); // behind the damage there may have been any
+            former.add(0L); // any group may have had records after the corruption
         }
         return former;
     }
@@ -101,7 +106,7 @@ final class Salvage implements Closeable {
                 Fault loss = Groups.loss(replica);
                 if (loss == null) {
                     terminal.say(
-                            "group '%s': nothing of it is lost; it stays as it is, up to index %d",
+                            "group '%s': no data is lost; it is kept unchanged up to index %d",
                             group, replica.lastIndex());
                     return new Part(store, replica, replica.lastIndex(), true);
                 }
@@ -123,9 +128,7 @@ final class Salvage implements Closeable {
         List<LogPosition> lost = replica.damaged();
         long last = lost.get(0).index() - 1;
         terminal.say(
-                "group '%s': keeps its entries up to index %d, and DROPS those from %d to %d. Of these %d can't be read, the"
-                        + " first is %s. While another member holds them, start the host from this directory instead: it"
-                        + " asks for copies.",
+                "group '%s': keeps its entries up to index %d, and DROPS those from " + "%d to %d. Of these, %d are unreadable, starting at %s. If another " + "member has them, start the host from this directory instead: it will" + " fetch them and repair its log.",
                 group, last, last + 1, replica.lastIndex(), lost.size(), lost.get(0));
         return new Part(store, replica, last, false);
     }
@@ -135,15 +138,14 @@ final class Salvage implements Closeable {
             LogStore store = before();
             RecoveredReplica replica = withItsSnapshot(store, group);
             if (replica.hardState().term() == 0) {
-                terminal.say("group '%s' is left out: nothing of it stands before", group);
+                terminal.say("group '%s' is left out: it has no data before the first damage", group);
                 return null;
             }
             if (isStateElsewhere(group, replica)) {
                 return null;
             }
             terminal.say(
-                    "  keeps what stands before the first damage, up to index %d, and DROPS the rest: the last entry that can"
-                            + " be read behind it is %d",
+                    "  keeps the data before the first damage, up to index %d, and " + "DROPS the rest; the last readable entry is %d",
                     replica.lastIndex(),
                     Math.max(directory.survey().lastEntry(group), replica.lastIndex()));
             return new Part(store, replica, replica.lastIndex(), false);
@@ -153,22 +155,21 @@ final class Salvage implements Closeable {
         }
     }
 
-    /** The store then holds what would be cut off here, and no host opens the two together. */
+    /**
+     * Reports a group with its own durable store. That store would be ahead of the truncated log, and a host would refuse to open them together.
+     */
     private boolean isStateElsewhere(GroupId group, RecoveredReplica replica) {
         boolean isElsewhere = Groups.isStateElsewhere(replica);
         if (isElsewhere) {
             terminal.say(
-                    "group '%s' is left out: its state machine keeps the state in a store of its own, which can't be cut. It"
-                            + " begins anew there, and is taken in again by changeMembers (replace). While another member"
-                            + " holds what is lost, start the host from this directory instead: it asks for copies.",
+                    "group '%s' is left out: its state machine keeps its own durable " + "store, which cannot be truncated. The replica will be reset and " + "must rejoin with changeMembers (replace). If another member has " + "the lost entries, start the host from this directory instead: it" + " will fetch them and repair its log.",
                     group);
         }
         return isElsewhere;
     }
 
     /**
-     * A snapshot may be of a later term than the log was where it is cut. The replica that is made
-     * of them gets an incarnation that has voted for nobody, so it may have heard of that term.
+     * Recovers a replica, raising its term if its snapshot has a later term than the truncated log. This is safe because the replica gets a new incarnation, which has never voted.
      */
     private static RecoveredReplica withItsSnapshot(LogStore store, GroupId group)
             throws IOException {

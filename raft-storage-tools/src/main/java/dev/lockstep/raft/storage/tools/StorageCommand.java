@@ -21,22 +21,24 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** The commands and their options; each method is one. */
+/**
+ * Defines the command line, with one method per subcommand.
+ */
 @Command(
         name = "lockstep-storage",
         description = {
-            "Works on the directory of a host that is down, and refuses one that is in use.",
-            "cut, rescue, restore and recover make a new directory, say first what it means, and ask.",
-            "allow-founding asks, too, and is the only one that adds to a directory."
+            "Inspects, backs up and repairs the data directory of a stopped host. A " + "directory that is in use is refused.",
+            "cut, rescue, restore and recover explain the consequences, ask for " + "confirmation and write a new directory.",
+            "allow-founding also asks, and is the only command that updates a log in place."
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = HelpCommand.class,
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {
-            "0:done; nothing is damaged",
-            "1:damage was found",
-            "2:wrong usage",
-            "3:refused, not agreed to, or failed"
+            "0:success; no damage found",
+            "1:damage found",
+            "2:invalid usage",
+            "3:refused, not confirmed, or failed"
         })
 final class StorageCommand {
     static final int DONE = 0;
@@ -52,7 +54,7 @@ final class StorageCommand {
     }
 
     /**
-     * @param in where the operator's answers come from
+     * @param in the source of the operator's confirmations
      */
     static CommandLine line(BufferedReader in) {
         CommandLine line = new CommandLine(new StorageCommand(in));
@@ -71,7 +73,7 @@ final class StorageCommand {
         return line;
     }
 
-    @Command(description = "Says who the host is and what it holds of each group.")
+    @Command(description = "Prints the host's identity and the state of each group.")
     int inspect(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
         try (Directory opened = Directory.reading(directory)) {
             return new Inspect(opened, terminal()).run() ? DONE : DAMAGED;
@@ -80,8 +82,7 @@ final class StorageCommand {
 
     @Command(
             description =
-                    "Checks every block, batch, record and snapshot, and says what each damage"
-                            + " means.")
+                    "Checks every block, batch, record and snapshot, and reports the " + "effect of any corruption.")
     int verify(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
         try (Directory opened = Directory.reading(directory)) {
             return new Verify(opened, terminal()).run() ? DONE : DAMAGED;
@@ -92,17 +93,17 @@ final class StorageCommand {
             description = "Prints the records of a group, in the order in which they were written.")
     int dump(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "whose")
+            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "The group to print.")
                     GroupId group,
             @Option(
                             names = "--from",
                             paramLabel = "INDEX",
                             defaultValue = "0",
-                            description = "the first index; entries only, then")
+                            description = "The first index to print. If above 0, only entries are printed.")
                     long from,
-            @Option(names = "--to", paramLabel = "INDEX", description = "the last index")
+            @Option(names = "--to", paramLabel = "INDEX", description = "The last index to print.")
                     @Nullable Long to,
-            @Option(names = "--payload", description = "payloads too, in hex") boolean payload)
+            @Option(names = "--payload", description = "Also print payloads, in hexadecimal.") boolean payload)
             throws IOException {
         try (Directory opened = Directory.reading(directory)) {
             Groups.check(opened, group);
@@ -114,16 +115,16 @@ final class StorageCommand {
 
     @Command(
             description =
-                    "Writes a group's newest snapshot and the log behind it into one checked file.")
+                    "Backs up a group's latest snapshot and the log after it to one " + "checksummed file.")
     int export(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "which")
+            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "The group to back up.")
                     GroupId group,
             @Option(
                             names = "--to",
                             paramLabel = "FILE",
                             required = true,
-                            description = "the file to make")
+                            description = "The backup file to create.")
                     Path to)
             throws IOException {
         try (Directory opened = Directory.reading(directory)) {
@@ -134,9 +135,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Makes a directory that lacks the end of a log: one group's behind an index, or"
-                        + " that of each group which damage has touched.",
-                "Who was cut isn't the voter that it was, and rejoins under a new incarnation."
+                "Copies a directory, truncating one group's log after an index, or " + "each damaged group's log at the damage.",
+                "A truncated replica gets a new incarnation and must rejoin before it can vote."
             })
     int cut(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
@@ -144,24 +144,23 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "a new or empty directory")
+                            description = "A new or empty directory for the result.")
                     Path into,
-            @Option(names = "--group", paramLabel = "GROUP", description = "the group to cut")
+            @Option(names = "--group", paramLabel = "GROUP", description = "The group to truncate.")
                     @Nullable GroupId group,
-            @Option(names = "--after", paramLabel = "INDEX", description = "the last index to keep")
+            @Option(names = "--after", paramLabel = "INDEX", description = "The last index to keep.")
                     @Nullable Long after,
             @Option(
                             names = "--at-damage",
                             description =
-                                    "every group of which damage has cost something, where that"
-                                            + " begins")
+                                    "Truncate each group that lost data at the point of loss.")
                     boolean atDamage,
-            @Option(names = "--yes", description = "don't ask") boolean yes)
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         if (atDamage ? group != null || after != null : group == null || after == null) {
             throw new ParameterException(
                     spec().subcommands().get("cut"),
-                    "give either --at-damage, or --group and --after");
+                    "specify either --at-damage, or both --group and --after");
         }
         try (Directory opened = Directory.leaving(directory)) {
             Cut cut = new Cut(opened, terminal(), into);
@@ -176,9 +175,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Makes the first host of a new cluster out of backups, one for each group.",
-                "It is the groups' only voter, with terms and indexes above any that the lost"
-                        + " cluster gave out."
+                "Creates the first host of a new cluster from backups, one per group.",
+                "The host is the only voter. Terms and indexes are raised above those" + " of the old cluster."
             })
     int restore(
             @Parameters(paramLabel = "BACKUP", arity = "1..*") List<Path> backups,
@@ -186,36 +184,33 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "a new or empty directory")
+                            description = "A new or empty directory for the result.")
                     Path into,
             @Option(
                             names = "--cluster",
                             paramLabel = "NAME",
                             required = true,
-                            description = "the new cluster's name")
+                            description = "The name of the new cluster.")
                     ClusterId cluster,
             @Option(
                             names = "--node",
                             paramLabel = "NAME",
                             required = true,
-                            description = "the host's name in it")
+                            description = "The host's name in the new cluster.")
                     NodeId node,
             @Option(
                             names = "--index-floor",
                             paramLabel = "N",
                             description =
-                                    "added to every index. Unless given, so much that they are above"
-                                            + " all that earlier restores gave out; 1000000 for a"
-                                            + " backup without snapshot")
+                                    "The offset added to indexes. Default: derived from" + " the clock to exceed earlier restores, or 1000000 " + "for a backup without a snapshot.")
                     @Nullable Long indexFloor,
             @Option(
                             names = "--term-floor",
                             paramLabel = "N",
                             description =
-                                    "added to every term. Unless given, so much that they are above"
-                                            + " all that earlier restores gave out")
+                                    "The offset added to terms. Default: derived from " + "the clock to exceed earlier restores.")
                     @Nullable Long termFloor,
-            @Option(names = "--yes", description = "don't ask") boolean yes)
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         checkFloor("restore", indexFloor);
         checkFloor("restore", termFloor);
@@ -225,9 +220,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Goes on with one surviving replica where a majority of the voters is lost for"
-                        + " good.",
-                "What the others acknowledged without it is lost."
+                "Creates a new cluster from one surviving replica after a permanent " + "loss of quorum.",
+                "Entries committed without this replica are lost."
             })
     int recover(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
@@ -235,27 +229,26 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "a new or empty directory")
+                            description = "A new or empty directory for the result.")
                     Path into,
             @Option(
                             names = "--cluster",
                             paramLabel = "NAME",
                             required = true,
-                            description = "the new cluster's name")
+                            description = "The name of the new cluster.")
                     ClusterId cluster,
             @Option(
                             names = "--group",
                             paramLabel = "GROUP",
-                            description = "which; all unless given")
+                            description = "A group to recover; repeatable. Default: all groups.")
                     @Nullable List<GroupId> groups,
             @Option(
                             names = "--term-floor",
                             paramLabel = "N",
                             description =
-                                    "added to the term. Unless given, so much that it is above all"
-                                            + " that earlier restores gave out")
+                                    "The offset added to the term. Default: derived " + "from the clock to exceed earlier restores.")
                     @Nullable Long termFloor,
-            @Option(names = "--yes", description = "don't ask") boolean yes)
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         checkFloor("recover", termFloor);
         try (Directory opened = Directory.leaving(directory)) {
@@ -267,8 +260,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Copies a directory away from a disk that doesn't read all of it any more.",
-                "What isn't read counts as damaged, and costs the groups that it touches."
+                "Copies the readable data of a directory from a failing disk.",
+                "Unreadable data is treated as corrupt, and the affected groups lose it."
             })
     int rescue(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
@@ -276,9 +269,9 @@ final class StorageCommand {
                             names = "--into",
                             paramLabel = "DIRECTORY",
                             required = true,
-                            description = "a new or empty directory")
+                            description = "A new or empty directory for the result.")
                     Path into,
-            @Option(names = "--yes", description = "don't ask") boolean yes)
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         try (Directory opened = Directory.rescuing(directory, terminal())) {
             new Rescue(terminal(), into).run(opened, yes);
@@ -289,14 +282,12 @@ final class StorageCommand {
     @Command(
             name = "allow-founding",
             description = {
-                "Lets a host found groups that are new, after a damage of which nobody knows which"
-                        + " groups it took.",
-                "Until then each group that is opened there for the first time counts as one that"
-                        + " was lost."
+                "Lets a host bootstrap new groups again after corruption destroyed " + "its list of groups.",
+                "Until then, the host treats every unknown group as one whose state was lost."
             })
     int allowFounding(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--yes", description = "don't ask") boolean yes)
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         new AllowFounding(directory, terminal()).run(yes);
         return DONE;
@@ -305,7 +296,7 @@ final class StorageCommand {
     private void checkFloor(String command, @Nullable Long floor) {
         if (floor != null && floor < 0) {
             throw new ParameterException(
-                    spec().subcommands().get(command), "a floor can't be negative: " + floor);
+                    spec().subcommands().get(command), "a floor must not be negative: " + floor);
         }
     }
 

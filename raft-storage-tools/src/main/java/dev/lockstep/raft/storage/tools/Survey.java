@@ -10,7 +10,9 @@ import java.util.Locale;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What a walk through a log comes upon: its groups, its size, its damage. */
+/**
+ * Collects the groups, record counts and corruption found by a scan of the log.
+ */
 final class Survey implements LogVisitor {
     private final TreeMap<Long, GroupId> names = new TreeMap<>();
     private final TreeMap<Long, Long> lastEntries = new TreeMap<>();
@@ -60,17 +62,23 @@ final class Survey implements LogVisitor {
         return damages;
     }
 
-    /** Where a crash interrupted a write, which the next open removes. */
+    /**
+     * Returns the locations of writes interrupted by a crash. The next start discards them.
+     */
     List<String> unfinished() {
         return unfinished;
     }
 
-    /** Every group whose name stands somewhere in the log, but those that were removed since. */
+    /**
+     * Returns all groups named in the log that have not been removed.
+     */
     List<GroupId> groups() {
         return names.values().stream().sorted().toList();
     }
 
-    /** Groups of which records are left and no name. */
+    /**
+     * Returns the keys of groups that have records but whose name is lost.
+     */
     List<Long> nameless() {
         return keys.stream().filter(key -> !names.containsKey(key)).toList();
     }
@@ -81,7 +89,7 @@ final class Survey implements LogVisitor {
     }
 
     /**
-     * The highest index of any entry of the group that is whole, dropped since or not; 0 for none.
+     * Returns the highest index of the group's readable entries, including truncated ones, or 0 if there are none.
      */
     long lastEntry(GroupId group) {
         return lastEntries.getOrDefault(group.key(), 0L);

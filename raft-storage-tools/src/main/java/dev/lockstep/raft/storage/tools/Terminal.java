@@ -6,7 +6,9 @@ import java.io.PrintWriter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Where a command speaks with its operator. */
+/**
+ * Prints command output and asks the operator for confirmation.
+ */
 final class Terminal {
     private final BufferedReader in;
     private final PrintWriter out;
@@ -22,20 +24,19 @@ final class Terminal {
     }
 
     /**
-     * Returns when the operator has agreed to what was said.
-     *
-     * @param yes whether that was done in advance
-     * @throws Refused when it wasn't agreed to
+     * Asks for confirmation.
+     * @param yes whether {@code --yes} was given, which skips the prompt
+     * @throws Refused if the operator does not confirm
      */
     void ask(boolean yes) throws IOException {
         if (yes) {
             return;
         }
-        out.print("Type yes to go on: ");
+        out.print("Type yes to continue: ");
         out.flush();
         String answer = in.readLine();
         if (answer == null || !answer.strip().equals("yes")) {
-            throw new Refused("not agreed to; nothing was changed");
+            throw new Refused("not confirmed; nothing was changed");
         }
     }
 }

@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** Writes what one replica held into a store, as another replica or as the same. */
+/**
+ * Copies a replica's data into another store, either unchanged or as a new group.
+ */
 final class Transplant {
     private static final int PADDED_AT_ONCE = 10_000;
 
@@ -40,7 +42,9 @@ final class Transplant {
         this.group = group;
     }
 
-    /** Everything stays as it was. */
+    /**
+     * Copies the data with its positions and membership unchanged.
+     */
     void keep(@Nullable Founding founding, HardState hardState, Content content)
             throws IOException {
         begin(founding, hardState);
@@ -48,14 +52,12 @@ final class Transplant {
     }
 
     /**
-     * Makes a group of its own of it, of which this replica is the only voter, and says so at the
-     * end of the log.
-     *
-     * @param term above every term that the content knows, after the move
-     * @param longestPromiseNanos is waited out as before
-     * @param padding how many entries that do nothing are put behind the content
-     * @param audit what was done, for whoever reads the log
-     * @return the position of the entry that says so
+     * Copies the data into a new group with this replica as its only voter, then appends an audit entry and the new configuration.
+     * @param term a term above all terms in the renumbered data
+     * @param longestPromiseNanos the lease promise that the replica must still wait out
+     * @param padding the number of no-op entries to append after the data
+     * @param audit the text of the audit entry
+     * @return the position of the configuration entry, which directly follows the audit entry
      */
     LogPosition foundAnew(
             Content content,

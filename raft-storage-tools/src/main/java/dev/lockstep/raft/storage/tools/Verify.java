@@ -19,7 +19,9 @@ import java.nio.file.Files;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Checks every block, batch, record and snapshot of a directory, and what they say together. */
+/**
+ * Checks every block, batch, record and snapshot in a directory, and their consistency with each other.
+ */
 final class Verify {
     private final Directory directory;
     private final Terminal terminal;
@@ -30,7 +32,9 @@ final class Verify {
         this.terminal = terminal;
     }
 
-    /** Returns whether all is whole. */
+    /**
+     * Prints the report and returns whether the directory is intact.
+     */
     boolean run() throws IOException {
         try {
             HostIdentity identity = directory.identity();
@@ -41,7 +45,7 @@ final class Verify {
             log();
         } catch (StorageException e) {
             damage("the identity", e.getMessage());
-            terminal.say("  without it the log can't be judged");
+            terminal.say("  the log cannot be verified without the identity");
         }
         int snapshots = 0;
         for (String name : StorageInspection.snapshots(directory.view())) {
@@ -49,17 +53,17 @@ final class Verify {
             snapshots++;
         }
         terminal.say("checked %d snapshots", snapshots);
-        terminal.say(found == 0 ? "all is whole" : found + " damaged places");
+        terminal.say(found == 0 ? "no damage found" : "problems found: " + found);
         return found == 0;
     }
 
     private void peers(HostIdentity host) throws IOException {
         try {
             terminal.say(
-                    "checked the starts of %d directories of peers",
+                    "checked %d peer boot records",
                     StorageInspection.peers(directory.view(), host.cluster()).size());
         } catch (StorageException e) {
-            damage("the peers' starts", e.getMessage());
+            damage("the peer boot records", e.getMessage());
         }
     }
 
@@ -70,8 +74,7 @@ final class Verify {
         }
         for (String place : survey.unfinished()) {
             terminal.say(
-                    "%s: a write that a crash interrupted. No damage: nothing of it was acknowledged, and the next start"
-                            + " removes it.",
+                    "%s: incomplete write, interrupted by a crash. This is not " + "corruption: the write was never acknowledged, and the next start" + " discards it.",
                     place);
         }
         terminal.say(
@@ -93,34 +96,27 @@ final class Verify {
             String what =
                     switch (record.kind()) {
                         case "ENTRY" ->
-                                group
-                                        + ": entry "
-                                        + record.term()
-                                        + ":"
-                                        + record.index()
-                                        + "; this replica may have acknowledged it, another one may hold it";
+                                group + ": entry " + record.term() + ":" + record.index() + "; this replica may have acknowledged it, and another" + " replica may have a copy";
                         case "HARD_STATE" ->
-                                group
-                                        + ": a vote or term; unless it is said anew later, this replica must not vote";
-                        case "LOST" -> "that a group was lost before";
-                        case "CHECKPOINT_END" -> "the end of a list of all replicas";
+                                group + ": a vote or term; this replica must not vote unless " + "a later record supersedes it";
+                        case "LOST" -> "the marker of a previously lost group";
+                        case "CHECKPOINT_END" -> "the end marker of a checkpoint";
                         default ->
-                                group
-                                        + ": a record of kind "
-                                        + record.kind()
-                                        + "; unless it is said anew later, this replica isn't known";
+                                group + ": a record of kind " + record.kind() + "; the replica cannot be recovered unless a later " + "record supersedes it";
                     };
             lost.merge(what, 1, Integer::sum);
         }
-        lost.forEach((what, times) -> terminal.say("  lost of %s", what));
+        lost.forEach((what, times) -> terminal.say("  lost: %s", what));
         if (!damage.allNamed()) {
             terminal.say(
-                    "  what %swas here isn't known: entries and votes of any group in this log may be lost by it",
-                    damage.lost().isEmpty() ? "" : "else ");
+                    "  the %srecords here cannot be identified: any group in this log" + " may have lost entries or votes",
+                    damage.lost().isEmpty() ? "" : "other ");
         }
     }
 
-    /** Whether the records make up logs, which only a host's own recovery can say. */
+    /**
+     * Runs the host's recovery to check that the records form valid logs.
+     */
     private void together(Survey survey) throws IOException {
         try (LogStore store = directory.open()) {
             for (GroupId group : survey.groups()) {
@@ -128,7 +124,7 @@ final class Verify {
                     RecoveredReplica unused = Groups.whole(store, group);
                     if (!survey.damages().isEmpty()) {
                         terminal.say(
-                                "group '%s': nothing of it is lost by that; a host opens it as what it was",
+                                "group '%s': no data is lost; a host opens it normally",
                                 group);
                     }
                 } catch (StorageException e) {
@@ -136,7 +132,7 @@ final class Verify {
                 }
             }
         } catch (StorageException e) {
-            damage("the log", "a host refuses it: " + e.getMessage());
+            damage("the log", "a host would refuse to open it: " + e.getMessage());
         }
     }
 
@@ -147,13 +143,13 @@ final class Verify {
             reader.finish();
             String right = StorageInspection.snapshotName(reader.group(), reader.meta().position());
             if (!right.equals(name)) {
-                damage(name, "it is a whole snapshot, but one that is called " + right);
+                damage(name, "the snapshot is intact, but its file name should be " + right);
             }
             new AppliedState().restore(Payload.wrap(replicated));
         } catch (StorageException e) {
             damage(name, e.getMessage());
         } catch (IllegalArgumentException e) {
-            damage(name, "its checksums are right, but its sessions make no sense: " + e);
+            damage(name, "the checksums match, but the session data is malformed: " + e);
         }
     }
 

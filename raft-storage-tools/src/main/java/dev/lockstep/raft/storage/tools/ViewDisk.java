@@ -4,21 +4,24 @@ import dev.lockstep.raft.storage.Disk;
 import java.io.Closeable;
 import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory as it is, on which the very code that a host runs can be let loose: what that writes
- * stays in memory, and the directory is never changed.
+ * A copy-on-write view of a directory. Writes stay in memory, so the host's recovery code can run without changing any file.
  */
 final class ViewDisk implements Disk {
     private final Path directory;
-    private final TreeMap<String, ViewFile> files = new TreeMap<>();
+    private final TreeMap<String, OverlayFile> files = new TreeMap<>();
 
     private ViewDisk(Path directory) {
         this.directory = directory;
@@ -29,10 +32,9 @@ final class ViewDisk implements Disk {
     }
 
     /**
-     * The log as it was before one place of it was written.
-     *
-     * @param segment the file of that place; all later segments are hidden. Null to hide nothing
-     * @param offset from here on that file shows zeros
+     * Returns a view of the log that ends at the given location.
+     * @param segment the last visible segment, or null to hide nothing
+     * @param offset the offset from which that segment reads as zeros
      */
     static ViewDisk before(Path directory, @Nullable String segment, long offset)
             throws IOException {
@@ -53,7 +55,7 @@ final class ViewDisk implements Disk {
                     shownUntil = offset;
                 }
                 view.files.put(
-                        name, new ViewFile(file, dangling ? 0 : Files.size(file), shownUntil));
+                        name, new OverlayFile(file, dangling ? 0 : Files.size(file), shownUntil));
             }
         }
         return view;
@@ -61,7 +63,7 @@ final class ViewDisk implements Disk {
 
     @Override
     public Closeable lock() {
-        return () -> {}; // held already, on the directory itself
+        return () -> {}; // the caller already holds the real directory's lock
     }
 
     @Override
@@ -74,7 +76,7 @@ final class ViewDisk implements Disk {
         if (files.containsKey(name)) {
             throw new FileAlreadyExistsException(name);
         }
-        ViewFile made = new ViewFile(null, 0, 0);
+        OverlayFile made = new OverlayFile(null, 0, 0);
         files.put(name, made);
         return made.open(name);
     }
@@ -92,7 +94,7 @@ final class ViewDisk implements Disk {
 
     @Override
     public void delete(String name) throws IOException {
-        ViewFile unused = find(name);
+        OverlayFile unused = find(name);
         files.remove(name);
     }
 
@@ -104,11 +106,126 @@ final class ViewDisk implements Disk {
         return directory.toString();
     }
 
-    private ViewFile find(String name) throws FileNotFoundException {
-        ViewFile file = files.get(name);
+    private OverlayFile find(String name) throws FileNotFoundException {
+        OverlayFile file = files.get(name);
         if (file == null) {
             throw new FileNotFoundException(name + " in " + directory);
         }
         return file;
     }
+
+/**
+ * A file whose modified pages are kept in memory.
+ */
+private static final class OverlayFile {
+    private static final int PAGE_BYTES = 4096;
+
+    private final @Nullable Path original;
+
+    /**
+     * The offset from which the original file reads as zeros.
+     */
+    private final long shownUntil;
+
+    private final TreeMap<Long, byte[]> written = new TreeMap<>();
+    private long size;
+
+    /**
+     * @param original the underlying file, or null for a file created in memory
+     */
+    OverlayFile(@Nullable Path original, long size, long shownUntil) {
+        this.original = original;
+        this.size = size;
+        this.shownUntil = shownUntil;
+    }
+
+    Disk.File open(String name) throws IOException {
+        return new Handle(
+                name,
+                original == null ? null : FileChannel.open(original, StandardOpenOption.READ));
+    }
+
+    private final class Handle implements Disk.File {
+        private final String name;
+        private final @Nullable FileChannel channel;
+
+        Handle(String name, @Nullable FileChannel channel) {
+            this.name = name;
+            this.channel = channel;
+        }
+
+        @Override
+        public String name() {
+            return name;
+        }
+
+        @Override
+        public long size() {
+            return size;
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) throws IOException {
+            int count = (int) Math.max(0, Math.min(target.remaining(), size - position));
+            for (int done = 0; done < count; ) {
+                long at = position + done;
+                int inPage = (int) (at % PAGE_BYTES);
+                int part = Math.min(count - done, PAGE_BYTES - inPage);
+                byte[] page = written.get(at / PAGE_BYTES);
+                if (page != null) {
+                    target.put(page, inPage, part);
+                } else {
+                    target.put(original(at, part));
+                }
+                done += part;
+            }
+            return count;
+        }
+
+        @Override
+        public void write(ByteBuffer source, long position) throws IOException {
+            for (long at = position; source.hasRemaining(); ) {
+                int inPage = (int) (at % PAGE_BYTES);
+                int part = Math.min(source.remaining(), PAGE_BYTES - inPage);
+                long number = at / PAGE_BYTES;
+                byte[] page = written.get(number);
+                if (page == null) {
+                    page = original(number * PAGE_BYTES, PAGE_BYTES);
+                    written.put(number, page);
+                }
+                source.get(page, inPage, part);
+                at += part;
+                size = Math.max(size, at);
+            }
+        }
+
+        /**
+         * Reads from the original file. Hidden and missing ranges read as zeros.
+         */
+        private byte[] original(long position, int count) throws IOException {
+            byte[] bytes = new byte[count];
+            if (channel == null || position >= shownUntil) {
+                return bytes;
+            }
+            ByteBuffer target = ByteBuffer.wrap(bytes);
+            target.limit((int) Math.min(count, shownUntil - position));
+            boolean more = true;
+            while (more && target.hasRemaining()) {
+                more = channel.read(target, position + target.position()) >= 0;
+            }
+            Arrays.fill(bytes, target.position(), count, (byte) 0);
+            return bytes;
+        }
+
+        @Override
+        public void sync() {}
+
+        @Override
+        public void close() throws IOException {
+            if (channel != null) {
+                channel.close();
+            }
+        }
+    }
+}
 }

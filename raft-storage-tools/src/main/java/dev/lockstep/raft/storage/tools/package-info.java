@@ -1,6 +1,5 @@
 /**
- * The command {@code lockstep-storage}. It works on directories of hosts that are down; {@code
- * docs/operations.md} has the procedures.
+ * The {@code lockstep-storage} command, which inspects, backs up and repairs the data directory of a stopped host. Commands run on the main thread. See {@code docs/operations/backup-recovery.md} for the procedures.
  */
 @NullMarked
 package dev.lockstep.raft.storage.tools;

@@ -70,7 +70,7 @@ class CutTest {
             assertThat(replicaOf("sum", at("new"))).isNotEqualTo(sum);
             assertThat(replicaOf("other", at("new"))).isEqualTo(other);
             assertThat(Tool.run("inspect", at("new")).out())
-                    .contains("to " + (last.index() - 4) + ", behind");
+                    .contains("to " + (last.index() - 4) + ", after");
 
             rejoin(cluster, List.of("sum"));
             assertThat(cluster.group("n1", "other").status().fault()).isNull();
@@ -150,7 +150,7 @@ class CutTest {
             assertThat(Tool.run("verify", at("new")).exit()).isEqualTo(0);
             assertThat(replicaOf("sum", at("new"))).isNotEqualTo(sum);
             assertThat(Tool.run("inspect", at("new")).out())
-                    .contains("to " + (last.index() - 4) + ", behind");
+                    .contains("to " + (last.index() - 4) + ", after");
             rejoin(cluster, List.of("sum", "other"));
         }
     }

@@ -140,15 +140,15 @@ class DamagedTest {
         Result refused = Tool.answering("no\n", "allow-founding", at("n1"));
         assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
         assertThat(refused.out())
-                .contains("heard of the groups [first] since")
-                .contains("hasn't of [fresh, second]");
+                .contains("have state again: [first].")
+                .contains("have no state: [fresh, second]");
         try (LogStore store = started()) {
             assertThat(store.replica(fresh).beganAnew()).isNotNull();
         }
 
         Result done = Tool.answering("yes\n", "allow-founding", at("n1"));
         assertThat(done.exit()).as(done.toString()).isEqualTo(0);
-        assertThat(Files.readString(at("n1").resolve("audit"))).contains("allowed to found groups");
+        assertThat(Files.readString(at("n1").resolve("audit"))).contains("allowed bootstrapping of new groups");
         try (LogStore store = started()) {
             assertThat(store.replica(fresh).beganAnew()).isNull();
             assertThat(store.replica(GroupId.of("later")).beganAnew()).isNull();
@@ -175,8 +175,8 @@ class DamagedTest {
         damage("ENTRY 1:3");
         Result verified = Tool.run("verify", at("n1"));
         assertThat(verified.exit()).isEqualTo(StorageCommand.DAMAGED);
-        assertThat(verified.out()).contains("group 'first': nothing of it is lost by that");
-        assertThat(inspected("n1", "first")).contains("to 10, behind").contains("snapshot 2:6");
+        assertThat(verified.out()).contains("group 'first': no data is lost; a host opens it");
+        assertThat(inspected("n1", "first")).contains("to 10, after").contains("snapshot 2:6");
         for (String group : GROUPS) {
             Result export =
                     Tool.run("export", at("n1"), "--group", group, "--to", at(group + ".backup"));
@@ -185,14 +185,14 @@ class DamagedTest {
         }
         Result cut = cutAtDamage();
         assertThat(cut.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(cut.out()).contains("group 'first': nothing of it is lost");
+        assertThat(cut.out()).contains("group 'first': no data is lost");
         assertThat(cut.err()).contains("without loss");
 
         Result recovered =
                 Tool.run("recover", at("n1"), "--into", at("new"), "--cluster", "new", "--yes");
         assertThat(recovered.exit()).as(recovered.toString()).isEqualTo(0);
         for (String group : GROUPS) {
-            assertThat(inspected("new", group)).contains("to 12, behind").contains("snapshot 2:6");
+            assertThat(inspected("new", group)).contains("to 12, after").contains("snapshot 2:6");
         }
     }
 
@@ -201,7 +201,7 @@ class DamagedTest {
         damage("ENTRY 2:8");
         Result export = Tool.run("export", at("n1"), "--group", "first", "--to", at("a"));
         assertThat(export.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(export.err()).contains("touched group 'first'").contains("cut --at-damage");
+        assertThat(export.err()).contains("affects group 'first'").contains("cut --at-damage");
         assertThat(Tool.run("export", at("n1"), "--group", "second", "--to", at("b")).exit())
                 .isEqualTo(0);
         Object[] recover = {
@@ -217,14 +217,14 @@ class DamagedTest {
         };
         Result refused = Tool.run(recover);
         assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(refused.err()).contains("touched group 'first'");
+        assertThat(refused.err()).contains("affects group 'first'");
         recover =
                 new Object[] {"recover", at("n1"), "--into", at("new"), "--cluster", "x", "--yes"};
         Result recovered = Tool.run(recover);
         assertThat(recovered.exit()).as(recovered.toString()).isEqualTo(0);
         assertThat(recovered.out()).contains("group 'first' IS LEFT OUT");
         assertThat(Tool.run("inspect", at("new")).out()).doesNotContain("group 'first'");
-        assertThat(inspected("new", "second")).contains("to 12, behind");
+        assertThat(inspected("new", "second")).contains("to 12, after");
     }
 
     @Test
@@ -238,10 +238,10 @@ class DamagedTest {
         assertThat(cut.out())
                 .contains("group 'first': keeps its entries up to index 7")
                 .contains("DROPS those from 8 to 10")
-                .contains("group 'second': nothing of it is lost");
-        assertThat(inspected("new", "first")).contains("to 7, behind 2:6");
+                .contains("group 'second': no data is lost");
+        assertThat(inspected("new", "first")).contains("to 7, after 2:6");
         assertThat(inspected("new", "second"))
-                .contains("to 10, behind 2:6")
+                .contains("to 10, after 2:6")
                 .startsWith(second.substring(0, second.indexOf("  log:")));
         assertThat(Tool.run("verify", at("new")).out()).doesNotContain("wal-");
     }
@@ -256,8 +256,8 @@ class DamagedTest {
         cut[cut.length - 1] = "7";
         Result done = Tool.run(cut);
         assertThat(done.exit()).as(done.toString()).isEqualTo(0);
-        assertThat(inspected("new", "first")).contains("to 7, behind 2:6");
-        assertThat(inspected("new", "second")).contains("to 10, behind 2:6");
+        assertThat(inspected("new", "first")).contains("to 7, after 2:6");
+        assertThat(inspected("new", "second")).contains("to 10, after 2:6");
     }
 
     /** The header's damage comes first, and costs nothing. */
@@ -272,7 +272,7 @@ class DamagedTest {
         Result cut = cutAtDamage();
 
         assertThat(cut.exit()).as(cut.toString()).isEqualTo(0);
-        assertThat(cut.out()).contains("keeps what stands before the first damage, up to index 6");
+        assertThat(cut.out()).contains("keeps the data before the first damage, up to index 6");
     }
 
     private void keepStateElsewhere(GroupId group) throws IOException {
@@ -293,14 +293,14 @@ class DamagedTest {
                         "cut", at("n1"), "--into", at("new"), "--group", group, "--after", "8",
                         "--yes");
         assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(refused.err()).contains("store of its own").contains("removeThoughMember");
+        assertThat(refused.err()).contains("its own durable store").contains("removeThoughMember");
 
         damage("ENTRY 2:9");
         Result cut = cutAtDamage();
 
         assertThat(cut.exit()).as(cut.toString()).isEqualTo(0);
         assertThat(cut.out()).contains("group 'first' is left out: its state machine keeps");
-        assertThat(inspected("new", "second")).contains("to 10, behind 2:6");
+        assertThat(inspected("new", "second")).contains("to 10, after 2:6");
         try (LogStore store =
                 FileStorage.in(at("new")).open(new ClusterId("old"), NodeId.of("n1"))) {
             assertThat(store.replica(group).beganAnew())
@@ -317,14 +317,14 @@ class DamagedTest {
 
         assertThat(cut.exit()).as(cut.toString()).isEqualTo(0);
         assertThat(cut.out())
-                .contains("keeps what stands before the first damage, up to index 6")
-                .contains("behind it is 10")
-                .contains("group 'second': nothing of it is lost");
+                .contains("keeps the data before the first damage, up to index 6")
+                .contains("last readable entry is 10")
+                .contains("group 'second': no data is lost");
         assertThat(inspected("new", "first"))
                 .contains("term 2, vote none")
                 .contains("snapshot 2:6")
-                .contains("to 6, behind 2:6");
-        assertThat(inspected("new", "second")).contains("to 10, behind 2:6");
+                .contains("to 6, after 2:6");
+        assertThat(inspected("new", "second")).contains("to 10, after 2:6");
     }
 
     /**
@@ -361,8 +361,8 @@ class DamagedTest {
 
         assertThat(cut.exit()).as(cut.toString()).isEqualTo(0);
         assertThat(cut.out())
-                .contains("keeps what stands before the first damage, up to index " + before);
-        assertThat(inspected("new", "first")).contains("to " + before + ", behind 2:6");
+                .contains("keeps the data before the first damage, up to index " + before);
+        assertThat(inspected("new", "first")).contains("to " + before + ", after 2:6");
     }
 
     /** Reads the files as they are, but for one place, as a disk does that loses a sector. */
@@ -397,7 +397,7 @@ class DamagedTest {
 
         assertThat(done.exit()).as(done.toString()).isEqualTo(0);
         assertThat(Tool.run("verify", at("new")).out()).doesNotContain("wal-");
-        assertThat(inspected("new", "second")).contains("to 10, behind");
+        assertThat(inspected("new", "second")).contains("to 10, after");
     }
 
     @Test
@@ -419,8 +419,8 @@ class DamagedTest {
                     .run(directory, true);
         }
         assertThat(said.toString())
-                .contains(segment + ": can't be opened (Input/output error)")
-                .contains("and 1 files that couldn't be opened");
+                .contains(segment + ": cannot be opened (Input/output error)")
+                .contains("and 1 files that could not be opened");
         try (LogStore store =
                 FileStorage.in(at("new"))
                         .withSegmentBytes(64 << 10)

@@ -66,7 +66,7 @@ class LookingTest {
                 .containsPattern("membership \\(entry 0\\): voters \\[n1");
         Result verified = Tool.run("verify", at("n1"));
         assertThat(verified.exit()).as(verified.toString()).isEqualTo(0);
-        assertThat(verified.out()).contains("checked 1 snapshots").contains("all is whole");
+        assertThat(verified.out()).contains("checked 1 snapshots").contains("no damage found");
         Result dumped = Tool.run("dump", at("n1"), "--group", "sum", "--payload");
         assertThat(dumped.exit()).isEqualTo(0);
         assertThat(dumped.out())
@@ -172,10 +172,10 @@ class LookingTest {
             assertThat(verdict.get(30, TimeUnit.SECONDS)).isNull();
         }
         assertThat(Tool.run("inspect", at("p")).out())
-                .contains("saw node n2 in boot 7 of its directory " + peer.incarnation());
+                .contains("peer n2: last seen at boot 7 of incarnation " + peer.incarnation());
         Result whole = Tool.run("verify", at("p"));
         assertThat(whole.exit()).isEqualTo(0);
-        assertThat(whole.out()).contains("checked the starts of 1 directories of peers");
+        assertThat(whole.out()).contains("checked 1 peer boot records");
         byte[] bytes = Files.readAllBytes(at("p").resolve("peers"));
         for (int i = 0; i < bytes.length; i += 7) {
             Tool.flip(at("p").resolve("peers"), i);
@@ -183,7 +183,7 @@ class LookingTest {
             assertThat(damaged.exit()).as("byte %d", i).isEqualTo(1);
             assertThat(damaged.out()).contains("No vote and no entry is lost by that");
             assertThat(Tool.run("inspect", at("p")).out())
-                    .contains("what it saw of its peers can't be read");
+                    .contains("cannot read the peer boot records");
             Files.write(at("p").resolve("peers"), bytes);
         }
     }

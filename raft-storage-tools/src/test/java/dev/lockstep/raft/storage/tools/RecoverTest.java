@@ -56,8 +56,8 @@ class RecoverTest {
                         "yes\n", "recover", at("n1"), "--into", at("new"), "--cluster", "new");
         assertThat(recovered.exit()).as(recovered.toString()).isEqualTo(0);
         assertThat(recovered.out())
-                .contains("LOST: every entry behind index")
-                .contains("Type yes to go on");
+                .contains("LOST: every entry after index")
+                .contains("Type yes to continue");
         assertThat(Files.readString(at("new").resolve("audit")))
                 .contains("group 'sum' had lost its quorum")
                 .contains("group 'other' had lost its quorum");

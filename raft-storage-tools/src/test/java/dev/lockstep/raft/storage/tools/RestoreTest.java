@@ -179,7 +179,7 @@ class RestoreTest {
         };
         Result twice = Tool.run(restore);
         assertThat(twice.exit()).isEqualTo(StorageCommand.REFUSED);
-        assertThat(twice.err()).contains("both of group 'even'");
+        assertThat(twice.err()).contains("both backups of group 'even'");
         assertThat(at("new")).doesNotExist();
 
         restore[2] = at("odd.backup");
@@ -218,7 +218,7 @@ class RestoreTest {
     private void assertRefused(String what) {
         Result refused = restore();
         assertThat(refused.exit()).as(what).isEqualTo(StorageCommand.REFUSED);
-        assertThat(refused.err()).as(what).contains("no whole backup");
+        assertThat(refused.err()).as(what).contains("not a valid backup");
         assertThat(root.toFile().list()).as(what).doesNotContain("new", "new.unfinished");
     }
 

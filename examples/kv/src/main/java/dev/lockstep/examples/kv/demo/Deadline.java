@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** The end of somebody's patience. */
+/**
+ * The time limit of a retry loop.
+ */
 final class Deadline {
     private final Duration patience;
     private final long endNanos;
@@ -19,13 +21,15 @@ final class Deadline {
     }
 
     /**
-     * @throws IOException when it is over; says what didn't happen
+     * Checks the deadline.
+     * @param missing describes the unmet condition
+     * @throws IOException if the deadline has passed
      */
     void check(String missing, @Nullable Exception cause) throws IOException {
         if (System.nanoTime() - endNanos >= 0) {
             String detail = cause == null ? "" : " (" + cause.getMessage() + ")";
             throw new IOException(
-                    "after " + patience.toSeconds() + " s: " + missing + detail, cause);
+                    "timed out after " + patience.toSeconds() + " s: " + missing + detail, cause);
         }
     }
 }

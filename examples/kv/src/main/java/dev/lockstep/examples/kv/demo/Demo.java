@@ -16,12 +16,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Starts three servers and tells how to talk to them, or checks them; stops what it started,
- * however it ends.
+ * Starts three servers, then prints how to connect to them or runs a failover check. The servers stop when this process exits.
  */
 @Command(
         name = "demo",
-        description = "Three nodes of a replicated key-value store on this machine.",
+        description = "Runs a three-node replicated key-value store on this machine.",
         mixinStandardHelpOptions = true,
         version = "demo")
 public final class Demo implements Callable<Integer> {
@@ -29,13 +28,13 @@ public final class Demo implements Callable<Integer> {
 
     @Option(
             names = "--check",
-            description = "Write, read, kill the leader, compare; print one line; exit 0 or 1.")
+            description = "Write and read keys, kill the leader and compare the replicas. Prints " + "one result line and exits with 0 or 1.")
     private boolean check;
 
     @Option(
             names = "--data",
             paramLabel = "DIR",
-            description = "Where the nodes keep their data (a temporary one).")
+            description = "The directory for the nodes' data (a temporary directory).")
     private @Nullable Path data;
 
     public static void main(String[] args) {
@@ -83,7 +82,7 @@ public final class Demo implements Callable<Integer> {
             throws IOException, InterruptedException {
         int leader = cluster.awaitLeader(List.of(0, 1, 2), Deadline.in(PATIENCE));
         say("");
-        say("Three nodes are running. Any of them takes any command:");
+        say("Three nodes are running. Connect to any of them:");
         say("");
         for (int node = 0; node < DemoCluster.NODES; node++) {
             ServerProcess process = cluster.process(node);
@@ -96,8 +95,8 @@ public final class Demo implements Callable<Integer> {
         }
         say("");
         say(
-                "Try SET greeting hello on one, GET greeting on another, then kill -9 the leader and go on.");
-        say("Data is in " + directory + ". Role changes follow. Ctrl-C stops everything.");
+                "Try SET greeting hello on one and GET greeting on another, then kill" + " -9 the leader and repeat.");
+        say("Data is in " + directory + ". Role changes are logged below. Press Ctrl-C to stop.");
         say("");
     }
 
@@ -114,7 +113,7 @@ public final class Demo implements Callable<Integer> {
         try (Stream<Path> all = Files.walk(directory)) {
             all.sorted(Comparator.reverseOrder()).forEach(Demo::deleteOne);
         } catch (IOException | UncheckedIOException e) {
-            tell("can't remove " + directory + ": " + e.getMessage());
+            tell("cannot delete " + directory + ": " + e.getMessage());
         }
     }
 

@@ -12,11 +12,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Writes and reads through every node, kills the leader, goes on, restarts it, and compares the
- * replicas.
+ * Writes and reads through every node, kills the leader, continues on the survivors, restarts the old leader and compares the replicas.
  *
- * <p>Each key gets one value, ever. So a write whose outcome isn't known can be sent again, and
- * every value that is read later is either the one that was acknowledged or shows a fault.
+ * <p>Each key is only ever assigned one value. A write with an unknown outcome is therefore safe to retry, and reading any other value indicates a bug.
  */
 final class DemoCheck {
     private static final int KEYS = 1000;
@@ -34,8 +32,8 @@ final class DemoCheck {
     }
 
     /**
-     * @return one line that says what was seen
-     * @throws IOException when something isn't as it must be; its message says what
+     * Runs the check and returns a one-line summary.
+     * @throws IOException if the check fails
      */
     String run() throws IOException, InterruptedException {
         long begin = System.nanoTime();
@@ -56,11 +54,7 @@ final class DemoCheck {
         readThrough(survivors);
         int next = cluster.awaitLeader(survivors, Deadline.in(PATIENCE));
         progress.accept(
-                "leader is "
-                        + DemoCluster.name(next)
-                        + "; "
-                        + DemoCluster.name(leader)
-                        + " starts again");
+                "leader is " + DemoCluster.name(next) + "; restarting " + DemoCluster.name(leader));
 
         cluster.start(leader);
         cluster.awaitNode(leader, Deadline.in(PATIENCE));
@@ -108,7 +102,6 @@ final class DemoCheck {
         }
     }
 
-    /** Judges one reply. */
     private interface Judge {
         void judge(String[] command, Reply reply) throws IOException;
     }
@@ -117,11 +110,7 @@ final class DemoCheck {
             throws IOException {
         if (!holds) {
             throw new WrongAnswer(
-                    DemoCluster.name(node)
-                            + " answers "
-                            + Replies.text(reply)
-                            + " to "
-                            + String.join(" ", command));
+                    DemoCluster.name(node) + " replied " + Replies.text(reply) + " to " + String.join(" ", command));
         }
     }
 
@@ -138,8 +127,7 @@ final class DemoCheck {
     }
 
     /**
-     * Returns false when it must be tried again, because there is no leader right now, or an
-     * outcome isn't known.
+     * Returns false if the commands must be retried after a transient error, such as a missing leader.
      */
     private boolean sendOnce(int node, List<String[]> commands, Judge judge, Deadline deadline)
             throws IOException {
@@ -151,7 +139,7 @@ final class DemoCheck {
                 Reply reply = client.receive();
                 if (isPassing(reply)) {
                     deadline.check(
-                            DemoCluster.name(node) + " still says: " + Replies.text(reply), null);
+                            DemoCluster.name(node) + " still replies " + Replies.text(reply), null);
                     return false;
                 }
                 judge.judge(command, reply);
@@ -160,7 +148,7 @@ final class DemoCheck {
         } catch (WrongAnswer wrong) {
             throw wrong;
         } catch (IOException e) {
-            deadline.check(DemoCluster.name(node) + " doesn't answer", e);
+            deadline.check(DemoCluster.name(node) + " is not responding", e);
             return false;
         }
     }
@@ -182,7 +170,7 @@ final class DemoCheck {
             if (states.size() == 1) {
                 return nodes.size() + " replicas equal at " + states.iterator().next();
             }
-            // Nobody writes any more, so the indexes meet; the hashes then do too, or never will.
+            // Writes have stopped, so the indexes converge. The hashes must then be equal.
             deadline.check("the replicas differ: " + states, null);
             Thread.sleep(PAUSE_MILLIS);
         }
@@ -204,10 +192,12 @@ final class DemoCheck {
     private static String field(Reply digest, String name) throws IOException {
         return Replies.field(digest, name)
                 .map(Replies::text)
-                .orElseThrow(() -> new IOException("no digest: " + Replies.text(digest)));
+                .orElseThrow(() -> new IOException("unexpected reply to RAFT.DIGEST: " + Replies.text(digest)));
     }
 
-    /** An answer that no fault excuses. */
+    /**
+     * An incorrect reply, which fails the check without a retry.
+     */
     private static final class WrongAnswer extends IOException {
         private static final long serialVersionUID = 1;
 

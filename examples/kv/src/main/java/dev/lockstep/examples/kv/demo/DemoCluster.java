@@ -9,7 +9,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Three server processes on free ports of this machine. */
+/**
+ * Three server processes on free loopback ports.
+ */
 final class DemoCluster implements AutoCloseable {
     static final int NODES = 3;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -23,8 +25,8 @@ final class DemoCluster implements AutoCloseable {
     private boolean closed;
 
     /**
-     * @param data where each node has a directory
-     * @param log gets each line that a node logs, with its name before it
+     * @param data the parent of the nodes' data directories
+     * @param log receives each log line, prefixed with the node's name
      */
     DemoCluster(Path data, Consumer<String> log) throws IOException {
         this.data = data;
@@ -47,7 +49,9 @@ final class DemoCluster implements AutoCloseable {
         return redisPorts.get(node);
     }
 
-    /** None may start once {@link #close} has begun, or it would be left behind. */
+    /**
+     * Starts a node. Fails once {@link #close} has begun, because the process would not be stopped.
+     */
     synchronized ServerProcess start(int node) throws IOException {
         if (closed) {
             throw new IOException("the cluster is being stopped");
@@ -72,7 +76,9 @@ final class DemoCluster implements AutoCloseable {
         return RespClient.connect(redisPort(node), TIMEOUT);
     }
 
-    /** Waits until that node answers. */
+    /**
+     * Waits until the node responds to PING.
+     */
     void awaitNode(int node, Deadline deadline) throws IOException, InterruptedException {
         while (true) {
             try (RespClient client = connect(node)) {
@@ -82,15 +88,17 @@ final class DemoCluster implements AutoCloseable {
                 ServerProcess process = process(node);
                 if (process == null || !process.isAlive()) {
                     throw new IOException(
-                            name(node) + " has ended; its last lines above say why", e);
+                            name(node) + " has exited; see its log above", e);
                 }
-                deadline.check(name(node) + " doesn't answer", e);
+                deadline.check(name(node) + " is not responding", e);
                 Thread.sleep(PAUSE_MILLIS);
             }
         }
     }
 
-    /** Waits until these nodes name the same leader, which is one of them, and returns it. */
+    /**
+     * Waits until the given nodes agree on a leader among them, and returns it.
+     */
     int awaitLeader(List<Integer> nodes, Deadline deadline)
             throws IOException, InterruptedException {
         while (true) {
@@ -103,7 +111,7 @@ final class DemoCluster implements AutoCloseable {
                     return node;
                 }
             }
-            deadline.check("no leader; the nodes see " + named, null);
+            deadline.check("no agreed leader; the nodes report " + named, null);
             Thread.sleep(PAUSE_MILLIS);
         }
     }
@@ -112,13 +120,15 @@ final class DemoCluster implements AutoCloseable {
         try (RespClient client = connect(node)) {
             return Replies.field(client.call("RAFT.STATUS"), "leader")
                     .map(Replies::text)
-                    .orElse("nobody");
+                    .orElse("none");
         } catch (IOException e) {
-            return "nobody";
+            return "none";
         }
     }
 
-    /** Stops what was started. */
+    /**
+     * Stops all servers in parallel.
+     */
     @Override
     public synchronized void close() {
         closed = true;

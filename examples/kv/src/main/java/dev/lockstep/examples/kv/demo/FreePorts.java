@@ -8,11 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Ports of this machine that nobody listens on. */
+/**
+ * Finds unused loopback ports.
+ */
 public final class FreePorts {
     /**
-     * Systems give those from 32768 on, or from 49152 on, to whoever asks for any port or connects
-     * to somewhere; those below are only used by who names them.
+     * The range stays below the ephemeral ports (from 32768 or 49152), which the operating system can assign to any socket.
      */
     private static final int FIRST = 20_000;
 
@@ -22,8 +23,7 @@ public final class FreePorts {
     private FreePorts() {}
 
     /**
-     * All are held until the last is found, so they differ. Somebody else may still be quicker to
-     * use one.
+     * Returns distinct free ports. Another process may still bind one before the caller does.
      */
     public static List<Integer> find(int count) throws IOException {
         List<ServerSocket> held = new ArrayList<>();

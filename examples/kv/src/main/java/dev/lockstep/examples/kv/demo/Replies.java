@@ -4,11 +4,15 @@ import dev.lockstep.examples.kv.store.Reply;
 import java.util.List;
 import java.util.Optional;
 
-/** Reads replies. */
+/**
+ * Extracts values from replies.
+ */
 final class Replies {
     private Replies() {}
 
-    /** What people would see: the text, the number, or the name of anything else. */
+    /**
+     * Returns a reply as readable text.
+     */
     static String text(Reply reply) {
         if (reply instanceof Reply.Bulk bulk) {
             return bulk.bytes().asString();
@@ -25,8 +29,7 @@ final class Replies {
     }
 
     /**
-     * The value that follows a name in a list of names and values; empty when it isn't there or is
-     * nil.
+     * Looks up a field in an array of alternating names and values. Returns empty if it is missing or nil.
      */
     static Optional<Reply> field(Reply reply, String name) {
         List<? extends Reply> all = reply instanceof Reply.Many many ? many.all() : List.of();

@@ -17,7 +17,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The plainest client of the Redis protocol: words out, replies in. For one thread. */
+/**
+ * A minimal blocking client for the Redis protocol. Not thread-safe.
+ */
 public final class RespClient implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
@@ -30,9 +32,8 @@ public final class RespClient implements AutoCloseable {
     }
 
     /**
-     * Connects on this machine.
-     *
-     * @param timeout how long to wait for the connection, and for each reply
+     * Connects to a loopback port.
+     * @param timeout the connect and read timeout
      */
     public static RespClient connect(int port, Duration timeout) throws IOException {
         Socket socket = new Socket();
@@ -55,7 +56,9 @@ public final class RespClient implements AutoCloseable {
         return receive();
     }
 
-    /** Sends one command, at the latest when a reply is waited for. */
+    /**
+     * Buffers a command. It is sent no later than the next {@link #flush} or {@link #receive}.
+     */
     public void send(String... words) throws IOException {
         writeLine("*" + words.length);
         for (String word : words) {
@@ -66,20 +69,23 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    /** Sends bytes as they are. */
+    /**
+     * Buffers text without protocol framing.
+     */
     public void sendRaw(String bytes) throws IOException {
         out.write(bytes.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Lets everything that was sent leave now. */
+    /**
+     * Sends all buffered output.
+     */
     public void flush() throws IOException {
         out.flush();
     }
 
     /**
      * Waits for the next reply.
-     *
-     * @throws EOFException when the server has closed the connection
+     * @throws EOFException if the server has closed the connection
      */
     public Reply receive() throws IOException {
         out.flush();
@@ -95,7 +101,7 @@ public final class RespClient implements AutoCloseable {
             case ':' -> new Reply.Whole(Long.parseLong(line));
             case '$' -> readBulk(Integer.parseInt(line));
             case '*' -> readMany(Integer.parseInt(line));
-            default -> throw new IOException("not a reply: " + (char) kind + line);
+            default -> throw new IOException("malformed reply: " + (char) kind + line);
         };
     }
 

@@ -10,7 +10,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** One server, in a process of its own that ends when this one does. */
+/**
+ * A server in a child process that exits when this process does.
+ */
 final class ServerProcess {
     private static final long STOP_SECONDS = 8;
 
@@ -21,16 +23,15 @@ final class ServerProcess {
     }
 
     /**
-     * @param node its name
-     * @param peers as for {@code --peers}
-     * @param data its directory
-     * @param redisPort where clients connect
-     * @param lines gets each line of its log
+     * Starts a server.
+     * @param peers the value of {@code --peers}
+     * @param data the data directory
+     * @param lines receives each line of the server's log
      */
     static ServerProcess start(
             String node, String peers, Path data, int redisPort, Consumer<String> lines)
             throws IOException {
-        // Standard input stays open as long as this process lives, however it ends.
+        // The child's standard input closes when this process exits, even if it is killed.
         List<String> command =
                 List.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -61,9 +62,8 @@ final class ServerProcess {
                 lines.accept(line);
             }
         } catch (IOException e) {
-            // Java closes the stream when it is told to end the process; there is nothing more to
-            // tell.
-            lines.accept("was told to stop");
+            // Process.destroy closes the stream.
+            lines.accept("stop requested");
         }
     }
 
@@ -75,13 +75,17 @@ final class ServerProcess {
         return process.pid();
     }
 
-    /** SIGKILL: it has no time to tidy up. */
+    /**
+     * Sends SIGKILL and waits for the process to exit.
+     */
     void kill() throws InterruptedException {
         process.destroyForcibly();
         process.waitFor();
     }
 
-    /** SIGTERM, and SIGKILL if that isn't enough. */
+    /**
+     * Sends SIGTERM, then SIGKILL if the process does not exit in time.
+     */
     void stop() throws InterruptedException {
         process.destroy();
         if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {

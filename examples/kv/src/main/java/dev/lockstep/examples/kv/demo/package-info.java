@@ -1,6 +1,5 @@
 /**
- * The demonstration: three server processes on this machine, and a check that they keep what they
- * acknowledge.
+ * The demo: three local server processes, and a check that acknowledged writes survive a failover. It runs on the main thread, with one log-forwarding thread per server.
  */
 @NullMarked
 package dev.lockstep.examples.kv.demo;

@@ -5,21 +5,21 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The replies to a batch, each as it goes to the client, in the order of the operations.
+ * The encoded Redis replies to a batch, in operation order.
  *
- * <p>There may be fewer than operations, even none. Then there was no room for more, or the log
- * must decide on the next one, and the rest was not run: ask again for those, and for reads outside
- * of the log, where there is more room. An answer may have to travel between nodes, so it is
- * bounded, and a reply is never dropped after its effect.
+ * <p>A result may be sent between nodes, so its size is limited. Execution stops early at that limit, or at a read that must go through the log; a reply is never dropped after its operation took effect. There can thus be fewer replies than operations, or none. The caller resubmits the remaining operations, sending reads as a query, which has a higher limit.
  *
- * <p>Its bytes: 1 when the log must be asked, else 0, a count (4), and each reply with its length
- * (4) before it.
+ * <p>Format: u8 flag (1 if the reads must go through the log, otherwise 0), u32 count, then each reply as u32 length and bytes.
  */
 public final class Answers {
-    /** The largest answer to a batch in the log. */
+    /**
+     * The maximum result size of a log entry.
+     */
     public static final int LOG_BYTES = 2 * 1024 * 1024;
 
-    /** The largest answer to a question, which stays on its node. */
+    /**
+     * The maximum result size of a query, which never leaves its node.
+     */
     public static final int LOOK_BYTES = 64 * 1024 * 1024;
 
     private static final Payload ASK_THE_LOG = new WireWriter().putByte(1).putInt(0).toPayload();
@@ -39,8 +39,7 @@ public final class Answers {
     }
 
     /**
-     * Whether the reply of any operation that has an effect would fit. Many reads are answered in
-     * pieces too, as fast as the client takes them; only one large reply makes a large answer.
+     * Returns whether the reply to any write would still fit. Queries use the same threshold, so that many reads are answered in parts at the client's pace; only a single large reply exceeds it.
      */
     boolean hasRoom() {
         return LOG_BYTES - out.size() >= ROOM_FOR_ONE;
@@ -75,7 +74,9 @@ public final class Answers {
         return answer.byteAt(0) != 0;
     }
 
-    /** The replies, not copied. */
+    /**
+     * Returns the replies as slices of the result, without copying.
+     */
     public static List<ByteBuffer> read(Payload answer) {
         WireReader in = new WireReader(answer);
         in.readByte();

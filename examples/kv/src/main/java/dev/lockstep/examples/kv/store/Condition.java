@@ -1,6 +1,8 @@
 package dev.lockstep.examples.kv.store;
 
-/** When a value is set. The codes stand in the log and never change. */
+/**
+ * The condition under which a value is set. The codes are stored in the log and must not change.
+ */
 public enum Condition {
     ALWAYS(0),
     IF_ABSENT(1),

@@ -7,11 +7,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * A replica's state in short: two replicas that have applied the same log have the same.
- *
- * @param index the last command that was applied; 0 before the first
- * @param keys how many keys there are
- * @param hash SHA-256 over the log's time and every key, value and deadline, in hexadecimal
+ * A summary of a replica's state. Replicas that have applied the same log have equal digests.
+ * @param index the index of the last applied command, or 0 if there is none
+ * @param keys the number of keys
+ * @param hash the SHA-256 of the log time and every key, value and deadline, in hexadecimal
  */
 public record Digest(long index, long keys, String hash) {
     static Digest of(long index, Keyspace space) {

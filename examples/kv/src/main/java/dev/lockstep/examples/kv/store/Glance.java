@@ -4,16 +4,11 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keyspace as seen by a read that stands outside of the log, and which therefore has no time of
- * its own.
+ * The keyspace as seen by a query, which has no log timestamp of its own.
  *
- * <p>What it sees is right by the log's time, but in a quiet cluster that stands still: an ended
- * key would be seen for ever. So the reader names its own clock, and if by that clock the time
- * might change the answer (a key seen has ended, or the answer is a remaining lifetime), {@link
- * #needsLog} becomes true: the reader must ask again through the log, where the leader's timestamp
- * decides, for everybody. The reader's clock decides nothing but that. A wrong one costs a log
- * entry, or lets a key be seen until the log's time moves on; it never shows two readers two
- * different truths.
+ * <p>The keyspace is correct as of log time, but log time does not advance in an idle cluster, so an expired key would stay visible forever. The reader therefore supplies its own clock. If time could change the result (a key has expired by that clock, or the result is a time to live), {@link #needsLog} becomes true. The read must then be repeated through the log, where the leader's timestamp decides for all replicas.
+ *
+ * <p>The reader's clock has no other effect. A wrong clock costs a log entry, or keeps a key visible until log time advances; it never gives two readers inconsistent results.
  */
 final class Glance implements View {
     private final Keyspace space;

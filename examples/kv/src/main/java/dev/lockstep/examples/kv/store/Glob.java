@@ -3,12 +3,9 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * The patterns of KEYS and SCAN: {@code *}, {@code ?}, {@code [abc]}, {@code [^a]}, {@code [a-z]},
- * and a backslash before a character that is meant itself.
+ * Matches the patterns of KEYS and SCAN: {@code *}, {@code ?}, {@code [abc]}, {@code [^a]}, {@code [a-z]} and backslash escapes.
  *
- * <p>After a mismatch only the last star takes one byte more: those before it never need to, since
- * whatever they could take instead, the last one can. So the time is at most pattern times text,
- * and no pattern stalls a replica.
+ * <p>After a mismatch only the most recent star backtracks, because it can consume anything that an earlier star could. Matching time is therefore bounded by pattern length times text length, and no pattern can stall a replica.
  */
 public final class Glob {
     private final Payload pattern;
@@ -80,8 +77,7 @@ public final class Glob {
     }
 
     /**
-     * Where the pattern goes on after the one-byte element at {@code p}; an open class ends with
-     * the pattern.
+     * Returns the position after the single-byte matcher at {@code p}. An unclosed class extends to the end of the pattern.
      */
     private int afterOne(int p) {
         if (at(p) == '\\') {

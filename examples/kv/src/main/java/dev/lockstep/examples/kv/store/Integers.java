@@ -4,8 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import java.util.OptionalLong;
 
 /**
- * Numbers as Redis reads them: as it would write them, so without a plus sign, blanks or leading
- * zeros.
+ * Parses integers as Redis does: only the canonical form, without a plus sign, whitespace or leading zeros.
  */
 public final class Integers {
     public static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";

@@ -3,12 +3,9 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * A key, ordered by its {@link #place} and only then by its bytes.
+ * A key, ordered by its {@link #place} and then by its bytes.
  *
- * <p>The place, 52 bits drawn from the bytes, is what a SCAN cursor names. So a cursor is a plain
- * number, as clients expect (some keep it in a double), it means the same on every node and after a
- * restart, and a scan meets each key that stays exactly once while others come and go. Equal places
- * are rare, and are returned together.
+ * <p>A SCAN cursor is a value of that 52-bit hash. It is thus a plain number, as clients expect (some store it in a double), and is valid on every node and across restarts. A scan returns each key that exists throughout it exactly once. Keys with equal hashes are rare and are returned together.
  */
 public final class Key implements Comparable<Key> {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -31,7 +28,9 @@ public final class Key implements Comparable<Key> {
         return of(Payload.of(text));
     }
 
-    /** What comes before every key of that place, and after every key of a smaller one. */
+    /**
+     * Returns the smallest possible key with the given hash.
+     */
     static Key firstAt(long place) {
         return new Key(Payload.EMPTY, place);
     }
@@ -40,13 +39,15 @@ public final class Key implements Comparable<Key> {
         return bytes;
     }
 
-    /** From 0 to 2^52 - 1. */
+    /**
+     * Returns the hash, from 0 to 2^52 - 1.
+     */
     long place() {
         return place;
     }
 
     /**
-     * FNV-1a, mixed by the finalizer of SplitMix64. Part of the log's meaning: it never changes.
+     * FNV-1a with the SplitMix64 finalizer. The results of logged commands depend on it, so it must not change.
      */
     private static long placeOf(Payload bytes) {
         long hash = FNV_OFFSET;

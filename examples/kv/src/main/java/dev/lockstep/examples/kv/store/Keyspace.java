@@ -12,12 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All keys, and the log's time, which is the highest timestamp of a command so far.
+ * Holds all keys and the log time, which is the highest timestamp of any applied command.
  *
- * <p>A key is there until the first command whose timestamp has reached its deadline, and that
- * command removes it before it does anything else. So whether a key is there depends on the log
- * alone: the replicas agree, a read at some index means the same on each of them, and a key that
- * one reader missed never comes back for another.
+ * <p>The first command whose timestamp reaches a key's deadline removes the key before doing anything else. Expiry therefore depends only on the log: all replicas give the same result at the same index, and an expired key never reappears.
  */
 final class Keyspace implements View {
     private final TreeMap<Key, Stored> entries = new TreeMap<>();
@@ -32,15 +29,19 @@ final class Keyspace implements View {
         }
     }
 
-    /** The keys as they are now; values are shared, since they never change. */
+    /**
+     * Returns a copy for a snapshot. Values are immutable and are shared.
+     */
     Keyspace copy() {
         Keyspace copy = new Keyspace();
-        copy.entries.putAll(entries); // linear, from a sorted map
+        copy.entries.putAll(entries); // linear time, because the source is sorted
         copy.nowMillis = nowMillis;
         return copy;
     }
 
-    /** u64 time, u32 keys, and for each key and value, u32 length and bytes, and u64 deadline. */
+    /**
+     * Writes u64 log time and u32 key count, then for each entry its key and value (each as u32 length and bytes) and u64 deadline.
+     */
     void writeTo(DataOutputStream out) throws IOException {
         out.writeLong(nowMillis);
         out.writeInt(entries.size());
@@ -51,7 +52,9 @@ final class Keyspace implements View {
         }
     }
 
-    /** Becomes what {@link #writeTo} wrote. */
+    /**
+     * Replaces the contents with the output of {@link #writeTo}.
+     */
     void readFrom(DataInputStream in) throws IOException {
         entries.clear();
         deadlines.clear();
@@ -72,7 +75,9 @@ final class Keyspace implements View {
         return Payload.wrap(bytes);
     }
 
-    /** Moves the log's time on, and removes what has ended by then. */
+    /**
+     * Advances log time and removes expired keys.
+     */
     void advanceTo(long millis) {
         nowMillis = Math.max(nowMillis, millis);
         while (earliestDeadlineMillis() <= nowMillis) {
@@ -82,7 +87,9 @@ final class Keyspace implements View {
         }
     }
 
-    /** Stores the value; one whose deadline has come already is removed instead. */
+    /**
+     * Stores the value, or removes the key if its deadline has already been reached.
+     */
     void put(Key key, Stored stored) {
         if (stored.deadlineMillis() <= nowMillis) {
             remove(key);
@@ -130,7 +137,9 @@ final class Keyspace implements View {
         return deadlines.size();
     }
 
-    /** {@link Stored#NEVER} when no key has one. */
+    /**
+     * Returns the earliest deadline, or {@link Stored#NEVER} if no key has one.
+     */
     long earliestDeadlineMillis() {
         return deadlines.isEmpty() ? Stored.NEVER : deadlines.first().millis();
     }

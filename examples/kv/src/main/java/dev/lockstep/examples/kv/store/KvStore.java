@@ -9,17 +9,19 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The replicated state machine. Its commands and questions are {@link Request}s.
+ * The replicated state machine. Its commands and queries are {@link Request}s.
  *
- * <p>Nothing that a client sends makes it throw, since a command that throws stops every replica:
- * what can go wrong with an operation is a reply, and every reply is bounded. It throws on bytes
- * that no server of this version writes.
+ * <p>A command that throws halts every replica, so no client input causes an exception: a failed operation returns an error reply, and every reply is bounded. Exceptions are reserved for bytes that this version of the server never writes.
  */
 public final class KvStore implements StateMachine {
-    /** The longest value. The same on all nodes and for ever, since APPEND decides by it. */
+    /**
+     * The maximum value size. The result of APPEND depends on it, so it must be the same on all nodes and in all versions.
+     */
     public static final int MAX_VALUE_BYTES = 1024 * 1024;
 
-    /** What a client is told who would make a longer one. */
+    /**
+     * The error for a value larger than {@link #MAX_VALUE_BYTES}.
+     */
     public static final String TOO_LONG =
             "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
@@ -30,12 +32,10 @@ public final class KvStore implements StateMachine {
     private volatile Counts counts = new Counts(0, 0, Stored.NEVER);
 
     /**
-     * What other threads may know of the state, from after some command.
-     *
-     * @param keys how many there are
-     * @param volatileKeys those with a deadline
-     * @param earliestDeadlineMillis when the first of them ends; {@link Long#MAX_VALUE} when there
-     *     is none
+     * Statistics published to other threads after each command.
+     * @param keys the number of keys
+     * @param volatileKeys the number of keys with a deadline
+     * @param earliestDeadlineMillis the earliest deadline, or {@link Long#MAX_VALUE} if there is none
      */
     public record Counts(long keys, long volatileKeys, long earliestDeadlineMillis) {}
 
@@ -62,7 +62,7 @@ public final class KvStore implements StateMachine {
             }
             Reply reply = operation.runOn(space);
             if (operation instanceof Read && !answers.hasRoomFor(reply)) {
-                break; // outside of the log there is more room for it
+                break; // retried as a query, which has a higher reply limit
             }
             answers.add(reply);
         }
@@ -78,7 +78,7 @@ public final class KvStore implements StateMachine {
         if (request instanceof Request.Fingerprint) {
             return Digest.of(lastIndex, space).toPayload();
         }
-        throw new IllegalArgumentException("not a question: " + request);
+        throw new IllegalArgumentException("not a query: " + request.getClass().getSimpleName());
     }
 
     @Override
@@ -97,7 +97,7 @@ public final class KvStore implements StateMachine {
         int format = in.readByte();
         if (format != SNAPSHOT_FORMAT) {
             throw new IllegalStateException(
-                    "a snapshot of format " + format + "; this version reads " + SNAPSHOT_FORMAT);
+                    "unsupported snapshot format " + format + "; this version reads format " + SNAPSHOT_FORMAT);
         }
         lastIndex = in.readLong();
         space.readFrom(in);

@@ -1,16 +1,16 @@
 package dev.lockstep.examples.kv.store;
 
 /**
- * One thing that is done with the keyspace: what a client's command means, without its spelling. It
- * stands in the log, so what an operation does never changes; another behaviour is another
- * operation with another code.
+ * An action on the keyspace, independent of the Redis syntax that requested it. Operations are stored in the log, so their behaviour must not change. New behaviour needs a new operation code.
  */
 public sealed interface Operation permits Read, Write {
     OperationCode code();
 
     void writeFields(WireWriter out);
 
-    /** Does it, as a command of the log whose timestamp the keyspace has reached. */
+    /**
+     * Applies the operation to a keyspace that has advanced to the command's timestamp.
+     */
     Reply runOn(Keyspace space);
 
     default void writeTo(WireWriter out) {

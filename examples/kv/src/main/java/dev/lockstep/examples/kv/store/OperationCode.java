@@ -2,7 +2,9 @@ package dev.lockstep.examples.kv.store;
 
 import java.util.function.Function;
 
-/** How the operations are told apart in the log. The codes never change. */
+/**
+ * Identifies operations in the log. The codes must not change.
+ */
 enum OperationCode {
     FIND(1, in -> new Read.Find(in.readKey())),
     FIND_ALL(2, in -> new Read.FindAll(in.readList(WireReader::readKey))),
@@ -35,7 +37,7 @@ enum OperationCode {
     private final byte code;
 
     @SuppressWarnings(
-            "ImmutableEnumChecker") // each is one of the functions above, which hold nothing
+            "ImmutableEnumChecker") // the functions above are stateless
     private final Function<WireReader, Operation> fields;
 
     OperationCode(int code, Function<WireReader, Operation> fields) {
@@ -48,8 +50,8 @@ enum OperationCode {
     }
 
     /**
-     * @throws IllegalArgumentException when no operation of this version has the code; a replica
-     *     that skipped it would differ from those that know it, so it must stop there
+     * Decodes an operation.
+     * @throws IllegalArgumentException if the code is unknown; the replica must halt, because skipping the operation would make it diverge
      */
     static Operation read(WireReader in) {
         byte code = in.readByte();

@@ -5,7 +5,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An operation that changes nothing, so it may also be answered outside of the log. */
+/**
+ * A read-only operation, which can run either in a log entry or as a query.
+ */
 public sealed interface Read extends Operation {
     Reply answer(View view);
 
@@ -61,7 +63,9 @@ public sealed interface Read extends Operation {
         }
     }
 
-    /** EXISTS: a key that is named twice counts twice. */
+    /**
+     * EXISTS. A repeated key is counted each time.
+     */
     record CountPresent(List<Key> keys) implements Read {
         @Override
         public OperationCode code() {
@@ -120,7 +124,9 @@ public sealed interface Read extends Operation {
         }
     }
 
-    /** PTTL, and TTL with a unit of 1000, rounded to the nearest. */
+    /**
+     * PTTL, or TTL if the unit is 1000. The result is rounded to the nearest unit.
+     */
     record TimeToLive(Key key, long unitMillis) implements Read {
         private static final long NO_KEY = -2;
         private static final long NO_DEADLINE = -1;
@@ -173,10 +179,9 @@ public sealed interface Read extends Operation {
 
     /**
      * SCAN.
-     *
-     * @param cursor the {@link Key#place} to go on from; 0 to begin
-     * @param count how many keys to look at, at least 1; those of one place are never parted
-     * @param pattern which of them to return
+     * @param cursor the {@link Key#place} to resume from, or 0 to start
+     * @param count the number of keys to examine, at least 1; keys with equal hashes stay together
+     * @param pattern selects which of the examined keys are returned
      */
     record Scan(long cursor, long count, Payload pattern) implements Read {
         @Override

@@ -3,15 +3,23 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 import java.util.List;
 
-/** An answer in the terms of the Redis protocol, version 2 (RESP2). */
+/**
+ * A reply in version 2 of the Redis protocol (RESP2).
+ */
 public sealed interface Reply {
-    /** More than a number, a length or a fixed text takes. */
+    /**
+     * An upper bound on the encoded size of an integer, a length prefix or nil.
+     */
     int SHORT_BYTES = 32;
 
-    /** Appends this reply as it goes to the client. */
+    /**
+     * Appends the encoded reply.
+     */
     void writeTo(WireWriter out);
 
-    /** At least as many bytes as {@link #writeTo} appends. */
+    /**
+     * Returns an upper bound on the bytes that {@link #writeTo} appends.
+     */
     default long maxBytes() {
         return SHORT_BYTES;
     }
@@ -37,13 +45,15 @@ public sealed interface Reply {
     }
 
     /**
-     * @param text its first word is the kind of error, which clients look at
+     * Returns an error reply. Clients interpret the first word of the text as the error code.
      */
     static Reply failure(String text) {
         return new Failure(text);
     }
 
-    /** A short text, such as {@code OK}. */
+    /**
+     * A simple string, such as {@code OK}.
+     */
     record Status(String text) implements Reply {
         private static final Status OK = new Status("OK");
 
@@ -58,7 +68,9 @@ public sealed interface Reply {
         }
     }
 
-    /** An error; line breaks in its text become blanks, since they would end it. */
+    /**
+     * An error. Line breaks would terminate it, so they are encoded as spaces.
+     */
     record Failure(String text) implements Reply {
         @Override
         public long maxBytes() {
@@ -71,7 +83,9 @@ public sealed interface Reply {
         }
     }
 
-    /** A signed number of 64 bits. */
+    /**
+     * A signed 64-bit integer.
+     */
     record Whole(long value) implements Reply {
         @Override
         public void writeTo(WireWriter out) {
@@ -79,7 +93,9 @@ public sealed interface Reply {
         }
     }
 
-    /** Any bytes. */
+    /**
+     * A binary-safe string.
+     */
     record Bulk(Payload bytes) implements Reply {
         @Override
         public long maxBytes() {
@@ -93,7 +109,9 @@ public sealed interface Reply {
         }
     }
 
-    /** No value. */
+    /**
+     * The null bulk string.
+     */
     record Nil() implements Reply {
         private static final Nil ONE = new Nil();
 
@@ -103,7 +121,9 @@ public sealed interface Reply {
         }
     }
 
-    /** Several replies in one. */
+    /**
+     * An array of replies.
+     */
     record Many(List<? extends Reply> all) implements Reply {
         @Override
         public long maxBytes() {

@@ -4,11 +4,9 @@ import dev.lockstep.raft.model.Payload;
 import java.util.List;
 
 /**
- * What is asked of a {@link KvStore}: as a command of the log, or as a question to one replica.
+ * A command or query for a {@link KvStore}.
  *
- * <p>Its bytes: the format's version (1), the kind, and the fields in their order; a list is a
- * count (4) and its elements, an operation its code (1) and its fields, a byte string its length
- * (4) and its bytes.
+ * <p>Format: u8 version, u8 kind, then the fields in order. A list is a u32 count and its elements, an operation is a u8 code and its fields, and a byte string is a u32 length and its bytes.
  */
 public sealed interface Request {
     byte VERSION = 1;
@@ -16,7 +14,8 @@ public sealed interface Request {
     Payload toPayload();
 
     /**
-     * @throws RuntimeException when the bytes are no request of this version
+     * Decodes a request.
+     * @throws RuntimeException if the bytes are malformed or use an unsupported format
      */
     static Request read(Payload bytes) {
         WireReader in = new WireReader(bytes);
@@ -36,7 +35,7 @@ public sealed interface Request {
             case Fingerprint.KIND -> new Fingerprint();
             default ->
                     throw new IllegalArgumentException(
-                            "request " + kind + " is unknown to this version");
+                            "request kind " + kind + " is unknown to this version");
         };
     }
 
@@ -51,8 +50,7 @@ public sealed interface Request {
     }
 
     /**
-     * In the log: do these one after the other, with nothing in between. Answered by {@link
-     * Answers}.
+     * A command that applies operations in order and atomically. The result is a {@link Answers}.
      */
     record Batch(List<Operation> operations) implements Request {
         static final byte KIND = 1;
@@ -63,7 +61,9 @@ public sealed interface Request {
         }
     }
 
-    /** In the log: nothing but a newer timestamp. */
+    /**
+     * A command that only advances log time.
+     */
     record Tick() implements Request {
         static final byte KIND = 2;
 
@@ -74,10 +74,8 @@ public sealed interface Request {
     }
 
     /**
-     * A question: answer these. Answered by {@link Answers}, or by none when the log's time must
-     * decide.
-     *
-     * @param readerMillis the asking node's clock, see {@link Glance}
+     * A query that runs reads. The result is a {@link Answers}, which is empty if the first read must go through the log.
+     * @param readerMillis the querying node's clock; see {@link Glance}
      */
     record Look(long readerMillis, List<Read> reads) implements Request {
         static final byte KIND = 3;
@@ -88,7 +86,9 @@ public sealed interface Request {
         }
     }
 
-    /** A question: what is the state, in a few bytes? Answered by a {@link Digest}. */
+    /**
+     * A query for the replica's {@link Digest}.
+     */
     record Fingerprint() implements Request {
         static final byte KIND = 4;
 

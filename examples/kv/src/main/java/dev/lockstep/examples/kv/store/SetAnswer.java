@@ -1,12 +1,20 @@
 package dev.lockstep.examples.kv.store;
 
-/** What the client who sets a value wants to know. The codes stand in the log and never change. */
+/**
+ * The kind of reply to a set operation. The codes are stored in the log and must not change.
+ */
 public enum SetAnswer {
-    /** OK, or nil when the condition didn't hold. */
+    /**
+     * OK, or nil if the condition was not met.
+     */
     OK(0),
-    /** The value before, or nil. */
+    /**
+     * The previous value, or nil.
+     */
     OLD_VALUE(1),
-    /** 1, or 0 when the condition didn't hold. */
+    /**
+     * 1, or 0 if the condition was not met.
+     */
     COUNT(2);
 
     private final int code;
@@ -26,6 +34,6 @@ public enum SetAnswer {
             }
         }
         throw new IllegalArgumentException(
-                "answer " + code + " is unknown to this version of the server");
+                "reply mode " + code + " is unknown to this version of the server");
     }
 }

@@ -3,17 +3,14 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * What a key holds.
- *
- * @param value its bytes
- * @param deadlineMillis when it ends, in the log's time; {@link #NEVER} when it doesn't
+ * A value and its expiry.
+ * @param deadlineMillis the log time at which the key expires, or {@link #NEVER}
  */
 record Stored(Payload value, long deadlineMillis) {
     static final long NEVER = Long.MAX_VALUE;
 
     /**
-     * That long after {@code nowMillis}; a time beyond all clocks stays a deadline, though nobody
-     * will see it.
+     * Computes a deadline. The sum saturates just below {@link #NEVER}, so that the key still counts as expiring.
      */
     static long deadlineAfter(long nowMillis, long lifetimeMillis) {
         return lifetimeMillis >= NEVER - 1 - nowMillis ? NEVER - 1 : nowMillis + lifetimeMillis;

@@ -3,17 +3,27 @@ package dev.lockstep.examples.kv.store;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
-/** The keyspace as a read sees it. */
+/**
+ * A read-only view of the keyspace.
+ */
 interface View {
-    /** What the key holds; null when there is no such key. */
+    /**
+     * Returns the key's value, or null if the key does not exist.
+     */
     @Nullable Stored find(Key key);
 
-    /** How many keys there are. */
+    /**
+     * Returns the number of keys.
+     */
     int size();
 
-    /** All keys from that {@link Key#place} on; not to be changed. */
+    /**
+     * Returns an unmodifiable view of the entries from the given {@link Key#place} onward.
+     */
     NavigableMap<Key, Stored> from(long place);
 
-    /** The log's time. */
+    /**
+     * Returns the log time.
+     */
     long nowMillis();
 }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Reads what a {@link WireWriter} wrote. Every method fails on bytes that can't be such. */
+/**
+ * Decodes the output of a {@link WireWriter}. Every method throws on truncated input or an invalid length.
+ */
 final class WireReader {
     private final ByteBuffer in;
 
@@ -30,7 +32,9 @@ final class WireReader {
         return in.getLong();
     }
 
-    /** A copy, since a small value must not keep the whole batch that it came in. */
+    /**
+     * Reads a byte string as a copy, so that a small value does not retain its whole batch.
+     */
     Payload readBytes() {
         int length = readInt();
         need(length);
@@ -39,7 +43,9 @@ final class WireReader {
         return Payload.wrap(bytes);
     }
 
-    /** The next bytes, with their length before them, not copied. */
+    /**
+     * Reads a length-prefixed byte string without copying.
+     */
     ByteBuffer readSlice() {
         int length = readInt();
         need(length);
@@ -52,7 +58,9 @@ final class WireReader {
         return Key.of(readBytes());
     }
 
-    /** A count, then as many elements. */
+    /**
+     * Reads a count followed by that many elements.
+     */
     <T> List<T> readList(Function<WireReader, T> element) {
         int count = readInt();
         need(count);

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Bytes that grow: numbers most significant byte first, byte strings with their length before them.
+ * A growable buffer for big-endian numbers and length-prefixed byte strings.
  */
 public final class WireWriter {
     private static final int FIRST_CAPACITY = 64;
@@ -23,7 +23,9 @@ public final class WireWriter {
         return this;
     }
 
-    /** Replaces an int that was put at {@code position}. */
+    /**
+     * Overwrites the int at {@code position}.
+     */
     void setInt(int position, int value) {
         buffer.putInt(position, value);
     }
@@ -33,19 +35,25 @@ public final class WireWriter {
         return this;
     }
 
-    /** The length, then the bytes. */
+    /**
+     * Appends the length, then the bytes.
+     */
     public WireWriter putBytes(Payload bytes) {
         bytes.writeTo(room(Integer.BYTES + bytes.size()).putInt(bytes.size()));
         return this;
     }
 
-    /** The bytes alone. */
+    /**
+     * Appends bytes without a length.
+     */
     WireWriter putRaw(Payload bytes) {
         bytes.writeTo(room(bytes.size()));
         return this;
     }
 
-    /** The text alone, in UTF-8. */
+    /**
+     * Appends UTF-8 text without a length.
+     */
     WireWriter putRaw(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         room(bytes.length).put(bytes);
@@ -56,7 +64,9 @@ public final class WireWriter {
         return buffer.position();
     }
 
-    /** All bytes so far; the writer must not be used after this. */
+    /**
+     * Returns the contents without copying. The writer must not be used afterwards.
+     */
     public Payload toPayload() {
         return Payload.wrap(buffer.array(), 0, buffer.position());
     }

@@ -6,9 +6,13 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/** An operation that may change something, so it goes through the log. */
+/**
+ * An operation that may change the state and therefore goes through the log.
+ */
 public sealed interface Write extends Operation {
-    /** A key and what it shall hold. */
+    /**
+     * A key and its new value.
+     */
     record Pair(Key key, Payload value) {
         static Pair read(WireReader in) {
             return new Pair(in.readKey(), in.readBytes());
@@ -17,9 +21,7 @@ public sealed interface Write extends Operation {
 
     /**
      * SET, SETNX and GETSET.
-     *
-     * @param lifetimeMillis how long the key shall live; {@link #FOREVER}, or {@link #AS_BEFORE} to
-     *     leave its deadline
+     * @param lifetimeMillis the time to live, {@link #FOREVER} for no expiry, or {@link #AS_BEFORE} to keep the current deadline
      */
     record Set(Key key, Payload value, Condition when, long lifetimeMillis, SetAnswer answer)
             implements Write {
@@ -170,7 +172,9 @@ public sealed interface Write extends Operation {
         }
     }
 
-    /** EXPIRE and PEXPIRE; a lifetime of 0 or less ends the key at once. */
+    /**
+     * EXPIRE and PEXPIRE. A lifetime of 0 or less deletes the key.
+     */
     record Expire(Key key, long lifetimeMillis) implements Write {
         @Override
         public OperationCode code() {
@@ -217,7 +221,9 @@ public sealed interface Write extends Operation {
         }
     }
 
-    /** CAS: sets a key that holds just {@code old}, and leaves its deadline. */
+    /**
+     * CAS: sets the key if its value equals {@code old}, and keeps its deadline.
+     */
     record CompareAndSet(Key key, Payload old, Payload value) implements Write {
         @Override
         public OperationCode code() {

@@ -1,6 +1,5 @@
 /**
- * The replicated state: keys, values and deadlines, what can be done with them, and how that is
- * written into the log. Pure and deterministic: no clock, no randomness, no I/O, no hash order.
+ * The replicated state machine: keys, values, expiry, operations and their encoding. It is deterministic and depends on no clock, randomness, I/O or hash iteration order. The state is confined to the group's apply thread; requests and replies are values that any thread may use.
  */
 @NullMarked
 package dev.lockstep.examples.kv.store;

@@ -128,6 +128,6 @@ class KvStoreTest {
         assertThatThrownBy(() -> kv.store.query(Payload.wrap(newOperation)))
                 .hasMessageContaining("operation 99");
         assertThatThrownBy(() -> kv.store.query(new Request.Tick().toPayload()))
-                .hasMessageContaining("not a question");
+                .hasMessageContaining("not a query");
     }
 }
