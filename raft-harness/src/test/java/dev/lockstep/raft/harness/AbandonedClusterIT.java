@@ -24,7 +24,7 @@ class AbandonedClusterIT {
     private static final Path DIRECTORY = Path.of("target", "clusters", "AbandonedClusterIT");
 
     @Test
-    void serversEndWithWhoStartedThemAPausedOneToo() throws Exception {
+    void serversExitWithTheirParentEvenWhenPaused() throws Exception {
         Directories.delete(DIRECTORY);
         Process owner =
                 new ProcessBuilder(

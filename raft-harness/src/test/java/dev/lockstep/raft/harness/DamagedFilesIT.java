@@ -52,7 +52,7 @@ class DamagedFilesIT {
     private Load load;
 
     @Test
-    void whateverFileIsDamagedTheNodeServesAgainOrSaysWhatIsLostAndIsTakenInAgain()
+    void nodeRecoversOrReportsLossAndRejoinsAfterAnyFileDamage()
             throws Exception {
         cluster = extension.cluster();
         long beginNanos = System.nanoTime();

@@ -21,7 +21,7 @@ class DamagedNodeIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 
     @Test
-    void aNodeWithAShortenedSegmentStartsAndSaysSoAndIsReplaced() throws Exception {
+    void nodeWithTruncatedSegmentReportsItAndIsReplaced() throws Exception {
         new HarmedNode(extension.cluster())
                 .comesBackAsAStrangerAndIsReplaced(
                         node -> shorten(firstSegment(node.data())),
@@ -30,7 +30,7 @@ class DamagedNodeIT {
     }
 
     @Test
-    void aNodeWithARottenEntryFetchesACopyAndServesAgain() throws Exception {
+    void nodeRepairsACorruptEntryFromAPeer() throws Exception {
         ServerCluster cluster = extension.cluster();
         HarmedNode node = new HarmedNode(cluster);
         try (Load load = Load.start(cluster.nodes(), 1)) {

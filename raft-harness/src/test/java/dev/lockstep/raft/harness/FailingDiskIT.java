@@ -24,12 +24,12 @@ class FailingDiskIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 
     @Test
-    void aLeaderWhoseSyncFailsStopsAndTakesNothingAcknowledgedWithIt() throws Exception {
+    void failedSyncHaltsTheLeaderWithoutDataLoss() throws Exception {
         aLeaderStopsWhen("fdatasync");
     }
 
     @Test
-    void aLeaderWhoseWriteFailsStopsAndTakesNothingAcknowledgedWithIt() throws Exception {
+    void failedWriteHaltsTheLeaderWithoutDataLoss() throws Exception {
         aLeaderStopsWhen("pwrite64");
     }
 

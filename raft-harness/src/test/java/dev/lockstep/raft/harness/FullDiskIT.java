@@ -36,7 +36,7 @@ class FullDiskIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"ENOSPC", "EROFS"})
-    void aLeaderWhoseDiskIsFullHandsOverAndGoesOnWithoutARestart(String error) throws Exception {
+    void leaderWithFullDiskTransfersAndRecoversWithoutRestart(String error) throws Exception {
         ServerCluster cluster = extension.cluster();
         try (Load load = Load.start(cluster.nodes(), 1)) {
             load.awaitProgress(cluster.nodes(), WRITES);
@@ -55,7 +55,7 @@ class FullDiskIT {
     }
 
     @Test
-    void aFollowerWhoseDiskIsFullLetsTheOthersGoOnAndCatchesUpWithoutARestart() throws Exception {
+    void followerWithFullDiskCatchesUpWithoutRestart() throws Exception {
         ServerCluster cluster = extension.cluster();
         try (Load load = Load.start(cluster.nodes(), 1)) {
             load.awaitProgress(cluster.nodes(), WRITES);

@@ -32,7 +32,7 @@ class FullMajorityIT {
     private final ClusterExtension extension = new ClusterExtension(() -> disk.planFor("n1", "n2"));
 
     @Test
-    void nothingIsAcknowledgedWhileNoMajorityHasRoomAndAllGoesOnWhenThereIs() throws Exception {
+    void writesStopUntilAMajorityHasFreeSpace() throws Exception {
         ServerCluster cluster = extension.cluster();
         List<ServerNode> full = cluster.nodes().subList(0, 2);
         ServerNode roomy = cluster.nodes().get(2);

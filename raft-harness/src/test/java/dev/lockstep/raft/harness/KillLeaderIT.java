@@ -26,7 +26,7 @@ class KillLeaderIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 
     @Test
-    void leadersThatAreKilledTakeNothingAcknowledgedWithThem() throws Exception {
+    void killingLeadersLosesNoAcknowledgedWrite() throws Exception {
         ServerCluster cluster = extension.cluster();
         long beginNanos = System.nanoTime();
         long firstTerm = cluster.term();

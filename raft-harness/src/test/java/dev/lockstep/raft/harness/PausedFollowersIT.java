@@ -95,7 +95,7 @@ class PausedFollowersIT {
 
     /** Twice its heap is written meanwhile, and more than its log may keep. */
     @Test
-    void aFollowerThatStandsStillCostsItsLeaderNeitherMemoryNorItsDisk() throws Exception {
+    void pausedFollowerDoesNotExhaustLeaderMemoryOrDisk() throws Exception {
         ServerCluster cluster = extension.cluster();
         ServerNode leader = cluster.awaitLeader();
         ServerNode still = cluster.others(leader).get(0);
@@ -121,7 +121,7 @@ class PausedFollowersIT {
      * other. Who waited for the follower would wait for its whole pause.
      */
     @Test
-    void aFollowerThatStandsStillSlowsNoWrites() throws Exception {
+    void pausedFollowerDoesNotSlowWrites() throws Exception {
         ServerCluster cluster = extension.cluster();
         ServerNode leader = cluster.awaitLeader();
         try (NodeClient client = leader.client()) {

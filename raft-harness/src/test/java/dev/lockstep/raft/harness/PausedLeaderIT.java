@@ -33,7 +33,7 @@ class PausedLeaderIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 
     @Test
-    void aLeaderThatSleptServesNoStaleReadAndFollows() throws Exception {
+    void pausedLeaderServesNoStaleReadAndStepsDown() throws Exception {
         ServerCluster cluster = extension.cluster();
         try (Load load = Load.start(cluster.nodes(), 1)) {
             load.awaitProgress(cluster.nodes(), WRITES);

@@ -27,7 +27,7 @@ class SmallDiskIT {
     private final ClusterExtension extension = new ClusterExtension(() -> disk.planFor("n1"));
 
     @Test
-    void aFollowerThatFillsItsDiskLetsTheOthersGoOnAndCatchesUpWhenItIsEmptied() throws Exception {
+    void followerCatchesUpAfterSpaceIsFreed() throws Exception {
         ServerCluster cluster = extension.cluster();
         ServerNode small = cluster.nodes().get(0);
         List<ServerNode> others = cluster.others(small);

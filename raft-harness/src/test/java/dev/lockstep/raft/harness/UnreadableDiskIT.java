@@ -30,7 +30,7 @@ class UnreadableDiskIT {
                     "--cache-bytes=4096", "--segment-bytes=65536", "--kept-log-bytes=0");
 
     @Test
-    void aLeaderThatCannotReadItsLogGivesWayAndWhoNeedsTheEntriesHasThemFromOthers()
+    void leaderWithUnreadableLogStepsDownAndPeersSupplyEntries()
             throws Exception {
         ServerCluster cluster = extension.cluster();
         try (Load load = Load.start(cluster.nodes(), 1)) {

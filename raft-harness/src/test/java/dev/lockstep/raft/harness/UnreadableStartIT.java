@@ -29,7 +29,7 @@ class UnreadableStartIT {
             new ClusterExtension("--segment-bytes=65536", "--kept-log-bytes=0");
 
     @Test
-    void whatCannotBeReadAtAStartIsNotGivenUpForLost() throws Exception {
+    void readErrorAtStartupDiscardsNoData() throws Exception {
         ServerCluster cluster = extension.cluster();
         ServerNode victim = cluster.others(cluster.awaitLeader()).get(0);
         try (Load load = Load.start(cluster.nodes(), 1)) {

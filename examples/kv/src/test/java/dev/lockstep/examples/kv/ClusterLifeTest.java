@@ -95,7 +95,7 @@ class ClusterLifeTest {
     }
 
     @Test
-    void aClusterGrowsShrinksAndHandsOverWhileItServes() throws IOException {
+    void clusterChangesMembersAndLeaderWhileServing() throws IOException {
         assertThat(call("n2", "GET", "k")).isEqualTo("\"v\"");
         long snapshot = Long.parseLong(call("n2", "RAFT.SNAPSHOT").substring(1));
         assertThat(snapshot).isPositive();
@@ -142,7 +142,7 @@ class ClusterLifeTest {
 
     /** Two of three disks have what was answered, so one replica beside the leader does. */
     @Test
-    void waitTellsOnHowManyReplicasAWriteIsWhicheverNodeTookIt() throws IOException {
+    void waitCountsReplicasThroughAnyNode() throws IOException {
         await().atMost(PATIENCE).until(() -> !leader().isEmpty());
         String leader = leader();
         List<String> followers = nodes.keySet().stream().filter(n -> !n.equals(leader)).toList();
@@ -164,7 +164,7 @@ class ClusterLifeTest {
     }
 
     @Test
-    void theLeaderTellsHowFarTheOthersAre() throws IOException {
+    void leaderReportsFollowerProgress() throws IOException {
         String whole =
                 "\\[\"node\" \"n.\" \"match\" :[1-9]\\d* \"lag-entries\" :0 \"lag-bytes\" :0"
                         + " \"lag-millis\" :0 \"in-flight-bytes\" :0]";
@@ -197,7 +197,7 @@ class ClusterLifeTest {
     }
 
     @Test
-    void anyNodeChangesTheMembersAndOnlyTheLeaderHandsOver() throws IOException {
+    void anyNodeChangesMembersButOnlyTheLeaderTransfers() throws IOException {
         await().atMost(PATIENCE).until(() -> !leader().isEmpty());
         String leader = leader();
         String follower = leader.equals("n1") ? "n2" : "n1";

@@ -44,7 +44,7 @@ class ConnectionTest {
     }
 
     @Test
-    void aCommandWhoseReplyHasNoMemoryIsNotDoneAgain() {
+    void commandIsNotRetriedWhenReplyAllocationFails() {
         group.hold();
         receive("INCR", "n");
         channel.config().setAllocator(new FailsOnce());
@@ -58,7 +58,7 @@ class ConnectionTest {
     }
 
     @Test
-    void whoIsOneTooManyIsCountedNoLongerThanItIsHere() throws Exception {
+    void rejectedClientReleasesItsSlot() throws Exception {
         facts.clients().set(KvServer.MAX_CLIENTS);
         ChannelGroup clients = new DefaultChannelGroup(channel.eventLoop());
         EmbeddedChannel another =

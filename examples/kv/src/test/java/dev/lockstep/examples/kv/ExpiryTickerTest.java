@@ -19,7 +19,7 @@ class ExpiryTickerTest {
     private final ExpiryTicker ticker = new ExpiryTicker(group, store, clock);
 
     @Test
-    void writesOnlyWhileAKeysDeadlineIsOver() {
+    void proposesOnlyWhileAKeyIsExpired() {
         ticker.tick();
         set("k", 100);
         ticker.tick();
@@ -33,7 +33,7 @@ class ExpiryTickerTest {
     }
 
     @Test
-    void hasOneTickUnderWayAtATime() {
+    void hasAtMostOneTickInFlight() {
         set("k", 100);
         clock.advance(100);
         group.hold();

@@ -78,14 +78,14 @@ class HttpPortTest {
     }
 
     @Test
-    void whatIsWellIsSaidWith200() throws IOException {
+    void healthyNodeReturns200() throws IOException {
         assertThat(get("/live")).startsWith("HTTP/1.1 200 OK\r\n").endsWith("\r\n\r\nlive\n");
         assertThat(get("/ready?verbose=1")).startsWith("HTTP/1.1 200 OK\r\n").endsWith("ready\n");
         assertThat(body(get("/metrics"))).isEqualTo("a_metric 1.0\n");
     }
 
     @Test
-    void whatIsNotWellIsSaidWith503AndTheReasons() throws IOException {
+    void unhealthyNodeReturns503WithReasons() throws IOException {
         health = new HostHealth(List.of(), List.of("group kv knows no leader", "and more"));
         assertThat(get("/live")).startsWith("HTTP/1.1 200 OK\r\n");
         String ready = get("/ready");
@@ -97,7 +97,7 @@ class HttpPortTest {
     }
 
     @Test
-    void whatFailsHereIsSaidWith500() throws IOException {
+    void internalErrorReturns500() throws IOException {
         http.close();
         http =
                 HttpPort.start(
@@ -113,7 +113,7 @@ class HttpPortTest {
     }
 
     @Test
-    void aHeadHasNoBodyAndWhatElseIsAskedIsRefused() throws IOException {
+    void headHasNoBodyAndOtherRequestsAreRejected() throws IOException {
         assertThat(exchange(request("HEAD /live HTTP/1.1")))
                 .startsWith("HTTP/1.1 200 OK\r\n")
                 .contains("content-length: 5")
@@ -132,7 +132,7 @@ class HttpPortTest {
     }
 
     @Test
-    void aLineOrAHeadThatIsTooLongIsRefused() throws IOException {
+    void oversizedLineOrHeaderIsRejected() throws IOException {
         assertThat(get("/" + "x".repeat(2000))).startsWith("HTTP/1.1 400 ");
         String head = "GET /live HTTP/1.1\r\nX: " + "y".repeat(10_000) + "\r\n\r\n";
         assertThat(exchange(head.getBytes(StandardCharsets.US_ASCII))).startsWith("HTTP/1.1 400 ");
@@ -155,7 +155,7 @@ class HttpPortTest {
     }
 
     @Test
-    void whoSendsAByteNowAndThenIsCutOffAndHoldsUpNobody() throws Exception {
+    void slowSenderIsDisconnectedWithoutBlockingOthers() throws Exception {
         long begun = System.nanoTime();
         try (Socket slow = connect()) {
             InputStream in = slow.getInputStream();
@@ -183,7 +183,7 @@ class HttpPortTest {
     }
 
     @Test
-    void whoReadsNothingIsCutOff() throws Exception {
+    void clientThatDoesNotReadIsDisconnected() throws Exception {
         metrics = "x".repeat(32 * 1024 * 1024); // more than the kernel's buffers take
         try (Socket deaf = connect()) {
             deaf.getOutputStream().write(request("GET /metrics HTTP/1.1"));
@@ -208,7 +208,7 @@ class HttpPortTest {
     }
 
     @Test
-    void aFullHouseAnswersAtOnceAndTheOldestLeaves() throws Exception {
+    void connectionLimitEvictsTheOldest() throws Exception {
         http.close();
         http = start(0, Duration.ofMinutes(1)); // so that nobody leaves for another reason
         List<Socket> silent = new ArrayList<>();
@@ -228,7 +228,7 @@ class HttpPortTest {
     }
 
     @Test
-    void aPortThatIsTakenIsSaid() {
+    void reportsBindFailure() {
         assertThatThrownBy(() -> start(http.port(), LIFETIME))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("cannot listen on")

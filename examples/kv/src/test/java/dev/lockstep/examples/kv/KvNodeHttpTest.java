@@ -103,7 +103,7 @@ class KvNodeHttpTest {
 
     /** A host without groups is ready, and a node without its group isn't. */
     @Test
-    void nobodyIsToldThatANodeIsReadyWhoseGroupIsNotOpen() throws Exception {
+    void nodeIsNotReadyBeforeItsGroupOpens() throws Exception {
         List<Integer> ports = FreePorts.find(2);
         int http = ports.get(1);
         AtomicReference<String> seen = new AtomicReference<>("");

@@ -81,7 +81,7 @@ class KvNodeTlsTest {
     }
 
     @Test
-    void aClusterSpeaksTlsTellsWhenItsCertificatesExpireAndNamesItsThreads() throws Exception {
+    void tlsClusterReportsCertificateExpiryAndNamesItsThreads() throws Exception {
         Set<Thread> others = Thread.getAllStackTraces().keySet();
         try (KvNode one = start("n1", ofOne);
                 KvNode two = start("n2", ofTwo);

@@ -61,7 +61,7 @@ class KvServerTest {
     }
 
     @Test
-    void whatComesWhileARoundIsUnderWayWaitsForIt() throws IOException {
+    void requestsWaitForTheBatchInFlight() throws IOException {
         server.group.hold();
         client.send("SET", "k", "1");
         client.flush();
@@ -87,7 +87,7 @@ class KvServerTest {
     }
 
     @Test
-    void aReadOfAnEndedKeyGoesThroughTheLog() throws IOException {
+    void readOfExpiredKeyGoesThroughTheLog() throws IOException {
         client.call("SET", "k", "v", "PX", "100");
         server.clock.advance(99);
         assertThat(client.call("GET", "k")).isEqualTo(Reply.bulk("v"));
@@ -111,7 +111,7 @@ class KvServerTest {
     }
 
     @Test
-    void aLargeReadHasAsMuchRoomAmongWritesAsAlone() throws IOException {
+    void largeReadHasTheSameLimitAmongWrites() throws IOException {
         String[] large = {"MGET", "big", "big", "big", "n"};
         client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
         for (int i = 1; i <= 3; i++) {
@@ -128,7 +128,7 @@ class KvServerTest {
     }
 
     @Test
-    void aLargeReadOfAnEndedKeyIsAnsweredToo() throws IOException {
+    void largeReadOfExpiredKeySucceeds() throws IOException {
         client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
         client.call("SET", "k", "v", "PX", "100");
         server.clock.advance(100);
@@ -141,7 +141,7 @@ class KvServerTest {
     }
 
     @Test
-    void whoReadsNoAnswersGetsFewAndIsDisconnected() throws IOException {
+    void clientThatDoesNotReadIsThrottledAndDisconnected() throws IOException {
         try (TestServer impatient = new TestServer(Duration.ofMillis(100));
                 RespClient other = impatient.connect();
                 RespClient deaf = impatient.connect()) {
@@ -157,7 +157,7 @@ class KvServerTest {
     }
 
     @Test
-    void largeRepliesThatNobodyReadsLeaveRoomForThoseOfOthers() throws IOException {
+    void unreadLargeRepliesDoNotStarveOtherClients() throws IOException {
         client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
         String[] large = new String[21];
         Arrays.fill(large, "big");
@@ -180,7 +180,7 @@ class KvServerTest {
     }
 
     @Test
-    void aReplyWithoutRoomIsRefusedAndTheErrorSaysWhatWasDone() throws IOException {
+    void replyOverBudgetIsRejectedWithTheRightOutcome() throws IOException {
         String large = "x".repeat(KvStore.MAX_VALUE_BYTES);
         client.call("SET", "k", large);
         server.replies.add(TestServer.REPLY_BYTES - 1);
@@ -192,7 +192,7 @@ class KvServerTest {
     }
 
     @Test
-    void whileThereIsNoRoomAPipelineIsAnsweredPieceByPiece() throws IOException {
+    void pipelineIsAnsweredInPartsWhileMemoryIsFull() throws IOException {
         server.replies.add(TestServer.REPLY_BYTES);
         for (int i = 0; i < 5000; i++) {
             client.send("INCR", "n");
@@ -206,7 +206,7 @@ class KvServerTest {
 
     /** As Linux tells of its sockets: the timer 2 is that of the keepalive, in hundredths. */
     @Test
-    void aClientWhoseMachineVanishedWouldBeNoticed() throws IOException {
+    void connectionsUseTcpKeepalive() throws IOException {
         assumeTrue(Epoll.isAvailable(), "another system has its own times");
         client.call("PING");
         Pattern idle =
@@ -227,7 +227,7 @@ class KvServerTest {
     }
 
     @Test
-    void whoLeavesARequestUnfinishedIsDisconnected() throws IOException {
+    void incompleteRequestTimesOut() throws IOException {
         try (TestServer impatient = new TestServer(Duration.ofMillis(100));
                 RespClient idle = impatient.connect()) {
             List<RespClient> halves = new ArrayList<>();
@@ -247,7 +247,7 @@ class KvServerTest {
     }
 
     @Test
-    void whoSendsARequestByteByByteForEverIsDisconnected() throws IOException {
+    void slowlySentRequestTimesOut() throws IOException {
         try (TestServer impatient = new TestServer(Duration.ofMillis(100));
                 RespClient slow = impatient.connect()) {
             slow.sendRaw("*3\r\n$3\r\nSET\r\n$1048576\r\n");
@@ -265,7 +265,7 @@ class KvServerTest {
     }
 
     @Test
-    void whatWaitsWhileMemoryIsShortIsRefusedAndTheConnectionGoesOn() throws IOException {
+    void queuedRequestsAreRejectedWhileMemoryIsFull() throws IOException {
         RequestMemory.Share others = server.requests.new Share();
         others.set(16 * 1024 * 1024);
         client.send("SET", "k", "1");
@@ -285,7 +285,7 @@ class KvServerTest {
     }
 
     @Test
-    void tooLargeIsAnErrorAndTheConnectionGoesOn() throws IOException {
+    void oversizedRequestIsRejectedWithoutDisconnecting() throws IOException {
         String tooLong = "x".repeat(KvStore.MAX_VALUE_BYTES + 1);
         assertThat(client.call("SET", "k", tooLong)).isEqualTo(Reply.failure(KvStore.TOO_LONG));
         String large = "x".repeat(KvStore.MAX_VALUE_BYTES);
@@ -298,14 +298,14 @@ class KvServerTest {
     }
 
     @Test
-    void takesLinesThatPeopleType() throws IOException {
+    void acceptsInlineCommands() throws IOException {
         client.sendRaw("SET k \"a b\"\r\n\r\nget k\r\n");
         assertThat(client.receive()).isEqualTo(Reply.ok());
         assertThat(client.receive()).isEqualTo(Reply.bulk("a b"));
     }
 
     @Test
-    void bytesThatAreNotTheProtocolEndTheConnection() throws IOException {
+    void protocolErrorClosesTheConnection() throws IOException {
         assertBreaks("SET k \"a\r\n", "ERR Protocol error: unbalanced quotes in request");
         assertBreaks("*1\r\n:5\r\n", "ERR Protocol error: expected '$'");
         assertBreaks("*1\r\n$-1\r\n", "ERR Protocol error: invalid bulk length");
@@ -398,7 +398,7 @@ class KvServerTest {
     }
 
     @Test
-    void saysThatThePortIsInUse() {
+    void reportsPortInUse() {
         InetSocketAddress taken =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
         assertThatThrownBy(() -> KvServer.start(server.group, server.store, server.clock, taken))

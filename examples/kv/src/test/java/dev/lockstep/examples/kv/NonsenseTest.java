@@ -49,7 +49,7 @@ class NonsenseTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
     @Tag("slow")
-    void noWordsMakeTheServerFail(long seed) throws IOException {
+    void randomCommandsCauseNoInternalError(long seed) throws IOException {
         Random random = new Random(seed);
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {

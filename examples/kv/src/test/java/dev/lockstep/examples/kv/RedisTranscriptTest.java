@@ -45,7 +45,7 @@ class RedisTranscriptTest {
 
     /** On request only ({@code -Dredis.compare=true}): its texts vary with the version of Redis. */
     @Test
-    void theRecordingIsTrueOfTheRedisThatIsInstalled(@TempDir Path directory) throws Exception {
+    void transcriptMatchesTheInstalledRedis(@TempDir Path directory) throws Exception {
         assumeTrue(
                 Boolean.getBoolean("redis.compare") || Boolean.getBoolean("rewrite"),
                 "compared with redis-server 7.0 on request");

@@ -33,7 +33,7 @@ class ReplicaWaitTest {
     }
 
     @Test
-    void nobodyIsSaidToHaveAWriteWhoseOutcomeIsUnknown() throws IOException {
+    void waitFailsAfterAWriteWithUnknownOutcome() throws IOException {
         server.group.copies(2);
         assertThat(client.call("SET", "k", "1")).isEqualTo(Reply.ok());
         assertThat(client.call("SET", "due", "1", "PX", "10")).isEqualTo(Reply.ok());
@@ -53,7 +53,7 @@ class ReplicaWaitTest {
     }
 
     @Test
-    void whatMayNeverBeIsAskedForLessAndLessOften() throws IOException {
+    void pollingBacksOff() throws IOException {
         server.group.copies(1);
         assertThat(client.call("WAIT", "2", "1000")).isEqualTo(Reply.of(1));
         // After 0, 5, 15, 35, 75, 155 and 315 ms, then every 250 ms, and just before the end.
@@ -61,7 +61,7 @@ class ReplicaWaitTest {
     }
 
     @Test
-    void aLeaderThatSaysNothingKeepsNobodyBeyondTheTimeout() throws IOException {
+    void timeoutAppliesWhenTheLeaderDoesNotRespond() throws IOException {
         server.group.copies(1);
         client.send("WAIT", "2", "1000");
         client.flush();

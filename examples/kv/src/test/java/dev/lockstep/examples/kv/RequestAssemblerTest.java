@@ -23,7 +23,7 @@ class RequestAssemblerTest {
     }
 
     @AfterEach
-    void whatIsHeldEndsWithTheConnection() {
+    void disconnectReleasesMemory() {
         channel.finishAndReleaseAll();
         assertThat(memory.usedBytes()).isZero();
     }
@@ -38,7 +38,7 @@ class RequestAssemblerTest {
     }
 
     @Test
-    void tinyWordsCountWithTheObjectsThatHoldThem() {
+    void smallArgumentsIncludeObjectOverhead() {
         int objectsBytes = 24 + 24; // a payload and its array
         receive("*1001\r\n" + "$1\r\nx\r\n".repeat(1000));
         assertThat(memory.usedBytes()).isBetween(1000L * objectsBytes, 1500L * objectsBytes);
@@ -49,7 +49,7 @@ class RequestAssemblerTest {
     }
 
     @Test
-    void aWordThatComesInPartsIsWhole() {
+    void fragmentedArgumentIsReassembled() {
         String word = "0123456789".repeat(5000);
         receive("*2\r\n$50000\r\n");
         for (int at = 0; at < word.length(); at += 1000) {
@@ -62,7 +62,7 @@ class RequestAssemblerTest {
     }
 
     @Test
-    void anUnfinishedRequestIsDroppedWhenAllTogetherTakeTooMuch() {
+    void partialRequestIsDroppedWhenMemoryIsFull() {
         RequestMemory.Share others = memory.new Share();
         others.set(70_000);
         receive("*1\r\n$50000\r\n" + "x".repeat(20_000));

@@ -64,7 +64,7 @@ class RestartFromSnapshotTest {
     }
 
     @Test
-    void everyKindOfStateIsThereAndTheLogBehindIsCut() throws Exception {
+    void allStateSurvivesRestartWithACompactedLog() throws Exception {
         long cut;
         try (KvNode node = start();
                 RespClient client = connect(node)) {

@@ -17,7 +17,7 @@ class ServerOptionsTest {
     private final StringWriter errors = new StringWriter();
 
     @Test
-    void aWrongOptionIsToldInTwoLines() {
+    void invalidOptionIsReportedInTwoLines() {
         assertRefuses(
                 2, "Missing required option", "--node=n1", "--peers=n1=127.0.0.1:1", "--data=x");
         assertRefuses(2, "Unknown option", with("--bogus=1"));
@@ -45,11 +45,11 @@ class ServerOptionsTest {
     }
 
     @Test
-    void filesForTlsBelongTogetherAndMustBeThere(@TempDir Path directory) {
+    void tlsFilesMustAllBeGivenAndExist(@TempDir Path directory) {
         assertRefuses(2, "belong together", with("--tls-key=n1.key"));
         assertRefuses(
                 1,
-                "can't use no-such.crt",
+                "cannot use no-such.crt",
                 "--cluster=demo",
                 "--node=n1",
                 "--peers=n1=127.0.0.1:1",
@@ -96,7 +96,7 @@ class ServerOptionsTest {
     }
 
     @Test
-    void helpAndVersionEndWell() {
+    void helpAndVersionExitWithZero() {
         assertThat(Server.run(new PrintWriter(errors, true), "--help")).isZero();
         assertThat(Server.run(new PrintWriter(errors, true), "--version")).isZero();
     }

@@ -43,7 +43,7 @@ class ServerProcessIT {
     }
 
     @Test
-    void keepsItsDataWhenItIsToldToStop() throws Exception {
+    void keepsDataAcrossShutdown() throws Exception {
         Path config = directory.resolve("server.properties");
         Files.writeString(
                 config,
@@ -69,7 +69,7 @@ class ServerProcessIT {
     }
 
     @Test
-    void endsWithItsStandardInputIfItIsAskedTo() throws Exception {
+    void exitsWhenStdinClosesIfConfigured() throws Exception {
         Process server = start(options("--exit-with-stdin"));
         connect().close();
         server.getOutputStream().close();
@@ -78,7 +78,7 @@ class ServerProcessIT {
     }
 
     @Test
-    void tellsInOneLineWhyItCannotRun() throws Exception {
+    void reportsStartupFailureInOneLine() throws Exception {
         start(options());
         connect().close();
         assertThat(failureOf(options())).contains("DIRECTORY_LOCKED");

@@ -49,7 +49,7 @@ class SnapshotPaceTest {
     }
 
     @Test
-    void aSnapshotIsFetchedAtThePaceThatWasGivenAndWritesCommitMeanwhile() throws Exception {
+    void snapshotFetchIsRateLimitedWhileWritesCommit() throws Exception {
         peers =
                 FreePorts.find(3).stream()
                         .map(port -> PeerAddress.parse("p" + port + "=127.0.0.1:" + port))

@@ -54,7 +54,7 @@ class CutTest {
     }
 
     @Test
-    void aCutReplicaComesBackAsANewOneAndTheOtherGroupAsTheOldOne() throws Exception {
+    void onlyTheCutReplicaGetsANewIncarnation() throws Exception {
         try (Cluster cluster = new Cluster("old", "sum", "other")) {
             LogPosition last = fill(cluster);
             cluster.stop("n1");
@@ -80,7 +80,7 @@ class CutTest {
     /** Else it could found a second one while members of the first live elsewhere. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aGroupThatWasRemovedFromTheHostIsNotFoundedThereAfterACutEither(boolean openedAgain)
+    void removedGroupIsNotBootstrappedAfterACut(boolean openedAgain)
             throws Exception {
         GroupId removed = GroupId.of("other");
         ClusterId name = new ClusterId("old");
@@ -110,7 +110,7 @@ class CutTest {
     }
 
     @Test
-    void aCutAtTheDamageKeepsWhatStandsBefore() throws Exception {
+    void cutAtDamageKeepsEarlierEntries() throws Exception {
         try (Cluster cluster = new Cluster("old", "sum", "other")) {
             LogPosition last = fill(cluster);
             cluster.stop("n1");
@@ -156,7 +156,7 @@ class CutTest {
     }
 
     @Test
-    void anUndamagedLogIsNotCutAtItsDamageNorBehindItsEnd() throws Exception {
+    void cutIsRefusedWithoutDamageOrAfterTheLastEntry() throws Exception {
         try (Cluster cluster = new Cluster("old", "sum", "other")) {
             LogPosition last = fill(cluster);
             cluster.stop("n1");

@@ -122,7 +122,7 @@ class DamagedTest {
 
     /** The damage takes the very last batch, so nobody knows of which groups it was. */
     @Test
-    void aHostThatMayHaveLostAnyGroupFoundsNewOnesOnceThatIsAllowed() throws Exception {
+    void allowFoundingReenablesBootstrap() throws Exception {
         GroupId fresh = GroupId.of("fresh");
         assertThat(Tool.run("allow-founding", at("n1"), "--yes").err())
                 .contains("nothing to allow");
@@ -171,7 +171,7 @@ class DamagedTest {
     }
 
     @Test
-    void whatAHostOpensWithoutLossIsExportedAndRecoveredAndNotCut() throws Exception {
+    void harmlessDamageAllowsExportAndRecoverButNotCut() throws Exception {
         damage("ENTRY 1:3");
         Result verified = Tool.run("verify", at("n1"));
         assertThat(verified.exit()).isEqualTo(StorageCommand.DAMAGED);
@@ -228,7 +228,7 @@ class DamagedTest {
     }
 
     @Test
-    void aCutAtTheDamageTakesNothingFromGroupsThatItDidNotTouch() throws Exception {
+    void cutAtDamageKeepsUnaffectedGroups() throws Exception {
         damage("ENTRY 2:8");
         String second = inspected("n1", "second");
 
@@ -247,7 +247,7 @@ class DamagedTest {
     }
 
     @Test
-    void aGroupIsCutBehindAnIndexWhereWhatItLacksIsDropped() throws Exception {
+    void cutAfterIndexMayDropCorruptEntries() throws Exception {
         damage("ENTRY 2:8");
         Object[] cut = {
             "cut", at("n1"), "--into", at("new"), "--group", "first", "--yes", "--after", "8"
@@ -262,7 +262,7 @@ class DamagedTest {
 
     /** The header's damage comes first, and costs nothing. */
     @Test
-    void whatStandsBehindADamagedHeaderIsKeptUpToWhatIsLost() throws Exception {
+    void dataAfterACorruptHeaderIsKeptUpToTheFirstLoss() throws Exception {
         damage("HARD_STATE 2:0");
         Tool.flip(at("n1").resolve("wal-0000000000000001.log"), 20);
         Result verified = Tool.run("verify", at("n1"));
@@ -285,7 +285,7 @@ class DamagedTest {
 
     /** Its store would hold what was cut off, and be refused with the replica for ever. */
     @Test
-    void aGroupWhoseStateMachineKeepsItsStateIsNotCutButBeginsAnew() throws Exception {
+    void groupWithDurableStateIsResetInsteadOfCut() throws Exception {
         GroupId group = GroupId.of("first");
         keepStateElsewhere(group);
         Result refused =
@@ -332,7 +332,7 @@ class DamagedTest {
      * since the damage begins in it, it isn't lost.
      */
     @Test
-    void whatStandsInFullSegmentsBeforeTheDamageIsKept() throws Exception {
+    void fullSegmentsBeforeTheDamageAreKept() throws Exception {
         GroupId group = GroupId.of("first");
         try (LogStore store = started()) {
             for (int i = 11; i <= 40; i++) {
@@ -387,7 +387,7 @@ class DamagedTest {
 
     /** A directory in the place of the lock can't be written, as all of a read-only disk. */
     @Test
-    void aDirectoryOnADiskThatTakesNoWritesIsRescued() throws Exception {
+    void readOnlyDirectoryIsRescued() throws Exception {
         Files.delete(at("n1").resolve("lock"));
         Files.createDirectory(at("n1").resolve("lock"));
         assertThat(Tool.run("cut", at("n1"), "--into", at("new"), "--at-damage").exit())
@@ -401,7 +401,7 @@ class DamagedTest {
     }
 
     @Test
-    void aSegmentThatADiskDoesNotOpenIsMissed() throws Exception {
+    void unopenableSegmentIsReportedAsLost() throws Exception {
         String segment = "wal-0000000000000001.log";
         StringWriter said = new StringWriter();
         Terminal terminal =
@@ -430,7 +430,7 @@ class DamagedTest {
     }
 
     @Test
-    void whatADiskDoesNotReadCostsTheGroupsThatItTouches() throws Exception {
+    void unreadableRangeAffectsOnlyItsGroups() throws Exception {
         try (LogStore store = started()) {
             Payload large = Payload.wrap(new byte[8 << 10]); // has pages of its own
             Entry entry = new Entry(2, 11, EntryKind.COMMAND, 1_011, large);

@@ -98,7 +98,7 @@ class GoldenBackupTest {
     }
 
     @Test
-    void everyByteIsAsItWasWhenTheFormatWasMade() throws IOException {
+    void backupMatchesTheGoldenFile() throws IOException {
         Path file = directory.resolve("backup");
         BackupWriter.write(file, head(), new Kept());
         String hex =

@@ -33,7 +33,7 @@ class GroupsTest {
     }
 
     @Test
-    void nothingIsMadeOfAReplicaWhoseStateIsElsewhere() {
+    void replicaWithExternalStateIsRefused() {
         GroupId group = GroupId.of("g");
         assertThatCode(() -> Groups.checkFull(group, replica(false))).doesNotThrowAnyException();
         assertThatThrownBy(() -> Groups.checkFull(group, replica(true)))

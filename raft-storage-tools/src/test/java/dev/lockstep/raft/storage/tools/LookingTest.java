@@ -51,7 +51,7 @@ class LookingTest {
     }
 
     @Test
-    void everythingIsSaidOfAWholeDirectoryAndNothingChanged() throws Exception {
+    void intactDirectoryIsReportedAndUnchanged() throws Exception {
         fill();
         Map<String, Integer> before = Tool.files(at("n1"));
         Result inspected = Tool.run("inspect", at("n1"));
@@ -162,7 +162,7 @@ class LookingTest {
 
     @Test
     @Tag("slow")
-    void thePeersStartsAreShownAndTheirDamageIsFound() throws Exception {
+    void peerBootRecordsAreShownAndVerified() throws Exception {
         HostIdentity peer =
                 new HostIdentity(
                         new ClusterId("old"), NodeId.of("n2"), new UUID(0x4000, 2L << 62), 7, 1);
@@ -223,7 +223,7 @@ class LookingTest {
     }
 
     @Test
-    void aWitnessIsLookedAtAndNothingIsMadeOfIt() throws Exception {
+    void witnessCanBeInspectedButNotExportedOrRecovered() throws Exception {
         try (LogStore store =
                 FileStorage.in(at("w"))
                         .withSegmentBytes(8192)
@@ -248,7 +248,7 @@ class LookingTest {
     }
 
     @Test
-    void wrongUsageIsSaidAndEndsWithTwo() throws IOException {
+    void invalidUsageExitsWithTwo() throws IOException {
         for (String[] wrong :
                 new String[][] {
                     {"inspect"},

@@ -40,12 +40,12 @@ class RecoverTest {
     }
 
     @Test
-    void oneSurvivorGoesOnAndTakesNewMembers() throws Exception {
+    void survivorRecoversAndAddsMembers() throws Exception {
         survive(false);
     }
 
     @Test
-    void oneSurvivorGoesOnFromItsSnapshot() throws Exception {
+    void survivorRecoversFromItsSnapshot() throws Exception {
         survive(true);
     }
 
@@ -98,7 +98,7 @@ class RecoverTest {
     }
 
     @Test
-    void whoDoesNotAgreeHasChangedNothing() throws Exception {
+    void decliningChangesNothing() throws Exception {
         loseTheMajority(false);
         Map<String, Integer> before = Tool.files(at("n1"));
         for (String answer : new String[] {"", "no\n", "y\n", "YES\n"}) {
@@ -128,7 +128,7 @@ class RecoverTest {
     }
 
     @Test
-    void onlyTheNamedGroupIsTakenAlong() throws Exception {
+    void onlyTheNamedGroupIsRecovered() throws Exception {
         loseTheMajority(false);
         Result recovered =
                 Tool.run(

@@ -66,7 +66,7 @@ class RescueTest {
     }
 
     @Test
-    void theOldDirectoryIsLeftOnlyWhenAllOfTheCopyIsDurable() throws IOException {
+    void sourceIsRetiredOnlyAfterTheCopyIsDurable() throws IOException {
         Path inTheWay = root.resolve("copy.unfinished").resolve(Audit.FILE);
         assertThatThrownBy(
                         () ->
@@ -81,7 +81,7 @@ class RescueTest {
     }
 
     @Test
-    void anIdentityOfWhichSomethingIsNotReadIsNotCopiedAndTheOldDirectoryStays()
+    void unreadableIdentityAbortsWithoutRetiringTheSource()
             throws IOException {
         assertThatThrownBy(
                         () ->

@@ -46,7 +46,7 @@ class RestoreTest {
     }
 
     @Test
-    void whatTheBackupHoldsIsServedAboveEveryOldPositionAndByNewMembersToo() throws Exception {
+    void restoredDataIsServedAtHigherPositionsAndReplicated() throws Exception {
         LogPosition newest;
         long backedUp;
         try (Cluster old = new Cluster("old", "sum")) {
@@ -134,7 +134,7 @@ class RestoreTest {
     }
 
     @Test
-    void aLogWithoutASnapshotIsRaisedByEntriesThatDoNothing() throws Exception {
+    void logWithoutSnapshotIsPaddedWithNoOps() throws Exception {
         long sum = backupOfALogOnly();
         Result tooFar = restore("--index-floor", 1L << 40);
         assertThat(tooFar.exit()).isEqualTo(StorageCommand.REFUSED);

@@ -29,7 +29,7 @@ class DemoIT {
     @TempDir private Path directory;
 
     @Test
-    void theCheckPrintsOneLineAndEndsWell() throws Exception {
+    void checkPrintsOneLineAndExitsWithZero() throws Exception {
         Process demo = start("--check");
         String printed = new String(demo.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(demo.waitFor()).as(printed + log()).isZero();
@@ -37,7 +37,7 @@ class DemoIT {
     }
 
     @Test
-    void whatItStartedEndsWithItHoweverItEnds() throws Exception {
+    void serversExitWithTheDemo() throws Exception {
         Process demo = start("--data", directory.resolve("data").toString());
         List<ProcessHandle> servers = new ArrayList<>();
         try (BufferedReader printed =

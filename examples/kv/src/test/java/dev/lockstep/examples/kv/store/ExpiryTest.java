@@ -13,7 +13,7 @@ class ExpiryTest {
     private final Fixture kv = new Fixture();
 
     @Test
-    void aKeyEndsAtTheFirstCommandThatHasReachedItsDeadline() {
+    void keyExpiresAtTheFirstCommandThatReachesItsDeadline() {
         kv.at(1000, Fixture.set("k", "v", 100));
         assertThat(kv.at(1099, Fixture.get("k"))).containsExactly("$1|v|");
         assertThat(kv.at(1100, Fixture.get("k"), new Read.CountAll()))
@@ -21,7 +21,7 @@ class ExpiryTest {
     }
 
     @Test
-    void anyCommandRemovesWhatHasEnded() {
+    void anyCommandRemovesExpiredKeys() {
         kv.at(1000, Fixture.set("a", "v", 100), Fixture.set("b", "v", 200), Fixture.set("c", "v"));
         assertThat(kv.store.counts()).isEqualTo(new KvStore.Counts(3, 2, 1100));
         kv.at(1150, Fixture.get("unrelated"));
@@ -31,7 +31,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aReaderWhoseClockHasReachedTheDeadlineMustAskTheLog() {
+    void readPastTheDeadlineGoesThroughTheLog() {
         kv.at(1000, Fixture.set("k", "v", 100), Fixture.set("other", "v"));
         assertThat(kv.lookAt(1099, Fixture.get("k"))).containsExactly("$1|v|");
         assertThat(kv.lookAt(1100, Fixture.get("k"))).isNull();
@@ -44,7 +44,7 @@ class ExpiryTest {
     }
 
     @Test
-    void aRemainingLifetimeIsToldByTheLogAlone() {
+    void ttlIsReadThroughTheLog() {
         kv.at(1000, Fixture.set("k", "v", 10_000), Fixture.set("lasting", "v"));
         assertThat(kv.lookAt(1000, new Read.TimeToLive(Key.of("k"), 1))).isNull();
         assertThat(kv.lookAt(1000, new Read.TimeToLive(Key.of("lasting"), 1)))
@@ -69,7 +69,7 @@ class ExpiryTest {
     }
 
     @Test
-    void whatReplacesAKeyReplacesItsDeadlineToo() {
+    void overwritingAKeyReplacesItsDeadline() {
         kv.at(1000, Fixture.set("k", "v", 100), Fixture.set("k", "w"));
         kv.tickAt(5000);
         assertThat(kv.at(5000, Fixture.get("k"))).containsExactly("$1|w|");

@@ -48,7 +48,7 @@ class KvStoreTest {
     }
 
     @Test
-    void theDigestTellsEveryDifference() {
+    void digestDetectsEveryDifference() {
         String empty = kv.digest().hash();
         kv.at(1, Fixture.set("k", "v"));
         String value = kv.digest().hash();
@@ -64,7 +64,7 @@ class KvStoreTest {
     }
 
     @Test
-    void aBatchStopsBeforeItsAnswersAreTooMany() {
+    void batchStopsAtTheResultSizeLimit() {
         kv.at(1, Fixture.set("big", MIB));
         Operation[] many = Collections.nCopies(5, Fixture.get("big")).toArray(Operation[]::new);
         assertThat(kv.at(1, many)).hasSizeBetween(1, 4);
@@ -93,7 +93,7 @@ class KvStoreTest {
     }
 
     @Test
-    void aQuestionIsAnsweredUpToWhatFitsOrTheLogMustDecide() {
+    void queryStopsAtTheSizeLimitOrAReadThatNeedsTheLog() {
         kv.at(1, Fixture.set("big", MIB), Fixture.set("k", "v", 100));
         Read tooLargeBeside = new Read.FindAll(Collections.nCopies(64, Key.of("big")));
         Read time = new Read.TimeToLive(Key.of("k"), 1);
@@ -120,7 +120,7 @@ class KvStoreTest {
     }
 
     @Test
-    void refusesWhatItDoesNotKnow() {
+    void rejectsUnknownRequests() {
         byte[] ofTomorrow = {2, 1};
         assertThatThrownBy(() -> kv.store.query(Payload.wrap(ofTomorrow)))
                 .hasMessageContaining("format 2");

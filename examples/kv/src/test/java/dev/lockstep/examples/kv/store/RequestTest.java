@@ -23,7 +23,7 @@ class RequestTest {
     }
 
     @Test
-    void questionsAreReadAsTheyWereWritten() {
+    void queriesRoundTrip() {
         Request look = new Request.Look(42, List.of(Fixture.get("a"), new Read.CountAll()));
         assertThat(Request.read(look.toPayload())).isEqualTo(look);
         assertThat(Request.read(new Request.Tick().toPayload())).isEqualTo(new Request.Tick());

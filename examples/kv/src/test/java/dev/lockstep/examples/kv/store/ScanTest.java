@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ScanTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
-    void meetsEveryKeyThatStaysExactlyOnce(long seed) {
+    void returnsEveryStableKeyExactlyOnce(long seed) {
         Random random = new Random(seed);
         Fixture kv = new Fixture();
         List<String> staying = new ArrayList<>();
