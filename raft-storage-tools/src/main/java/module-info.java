@@ -1,6 +1,4 @@
-/**
- * Provides the {@code lockstep-storage} command for operators.
- */
+/** Provides the {@code lockstep-storage} command for operators. */
 module dev.lockstep.raft.storage.tools {
     requires dev.lockstep.raft.storage;
     requires info.picocli;

@@ -1,5 +1,6 @@
 /**
- * Support for end-to-end tests with real server processes. This package holds the polling helper that the sub-packages share; it blocks the calling thread.
+ * Support for end-to-end tests with real server processes. This package holds the polling helper
+ * that the sub-packages share; it blocks the calling thread.
  */
 @NullMarked
 package dev.lockstep.raft.harness;

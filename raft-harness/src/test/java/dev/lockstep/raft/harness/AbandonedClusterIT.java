@@ -46,7 +46,7 @@ class AbandonedClusterIT {
             owner.destroyForcibly().waitFor();
         }
         assertThat(servers).hasSize(Owner.SIZE);
-        Patience.until(
+        Await.until(
                 () -> "servers go on: " + servers,
                 () -> servers.stream().noneMatch(ProcessHandle::isAlive));
         Directories.delete(DIRECTORY);

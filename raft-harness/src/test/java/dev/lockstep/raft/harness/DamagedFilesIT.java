@@ -52,8 +52,7 @@ class DamagedFilesIT {
     private Load load;
 
     @Test
-    void nodeRecoversOrReportsLossAndRejoinsAfterAnyFileDamage()
-            throws Exception {
+    void nodeRecoversOrReportsLossAndRejoinsAfterAnyFileDamage() throws Exception {
         cluster = extension.cluster();
         long beginNanos = System.nanoTime();
         try (Load started = Load.start(cluster.nodes(), 1)) {
@@ -76,7 +75,7 @@ class DamagedFilesIT {
     }
 
     private static void awaitSnapshot(ServerNode node) throws InterruptedException {
-        Patience.until(
+        Await.until(
                 () -> node + " takes no snapshot",
                 () -> {
                     try (NodeClient client = node.client()) {
@@ -119,26 +118,26 @@ class DamagedFilesIT {
 
     /** Follows the way that it names, if it doesn't find its own. */
     private String awaitEnd(ServerNode victim, FileDamage damage) throws Exception {
-        Patience.until(
+        Await.until(
                 () -> victim + " neither answers nor ends",
                 () -> !victim.process().isAlive() || victim.status() != null);
         if (!victim.process().isAlive()) {
-            String said = victim.log().tail(1);
-            assertThat(said)
+            String output = victim.log().tail(1);
+            assertThat(output)
                     .containsPattern("LOG_GAP|LOG_CORRUPT|SNAPSHOT_CORRUPT")
                     .contains(damage.file().getFileName().toString())
                     .contains("keep the directory aside, remove this node from its groups and add");
-            victim.setAside();
+            victim.quarantine();
             cluster.start(victim);
             assertThat(victim.awaitFault().fault()).startsWith("AMNESIA");
             cluster.replace(victim);
-            return "refused (" + said + "); a member again with an empty directory";
+            return "refused (" + output + "); a member again with an empty directory";
         }
         NodeStatus status =
                 victim.awaitStatus(
                         "well, or says what is lost",
-                        now -> isWell(now) || saysTheWayBack(now.fault()));
-        if (isWell(status)) {
+                        now -> isHealthy(now) || namesRecoveryStep(now.fault()));
+        if (isHealthy(status)) {
             return "it serves";
         }
         assertThat(status.fault())
@@ -153,11 +152,11 @@ class DamagedFilesIT {
         return "it began anew (" + status.fault() + "); a member again";
     }
 
-    private static boolean saysTheWayBack(String fault) {
+    private static boolean namesRecoveryStep(String fault) {
         return fault.contains("begun anew") || fault.contains(OPENED_AGAIN);
     }
 
-    private static boolean isWell(NodeStatus status) {
+    private static boolean isHealthy(NodeStatus status) {
         return status.fault().isEmpty() && !status.leader().isEmpty() && status.applied() > 0;
     }
 }

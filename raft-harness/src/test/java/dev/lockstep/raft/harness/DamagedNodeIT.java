@@ -22,8 +22,8 @@ class DamagedNodeIT {
 
     @Test
     void nodeWithTruncatedSegmentReportsItAndIsReplaced() throws Exception {
-        new HarmedNode(extension.cluster())
-                .comesBackAsAStrangerAndIsReplaced(
+        new DamagedNode(extension.cluster())
+                .restartAndExpectReplacement(
                         node -> shorten(firstSegment(node.data())),
                         "LOG_GAP",
                         "wal-0000000000000001.log");
@@ -32,10 +32,10 @@ class DamagedNodeIT {
     @Test
     void nodeRepairsACorruptEntryFromAPeer() throws Exception {
         ServerCluster cluster = extension.cluster();
-        HarmedNode node = new HarmedNode(cluster);
+        DamagedNode node = new DamagedNode(cluster);
         try (Load load = Load.start(cluster.nodes(), 1)) {
-            node.comesBack(load, victim -> rot(firstSegment(victim.data())));
-            load.awaitProgress(cluster.nodes(), HarmedNode.WRITES);
+            node.damageAndRestart(load, victim -> corrupt(firstSegment(victim.data())));
+            load.awaitProgress(cluster.nodes(), DamagedNode.WRITES);
             ClusterCheck.endOf(load, cluster.nodes());
             assertThat(node.victim().log().contains("LOG_CORRUPT")).as("it was told").isTrue();
             assertThat(node.victim().status().fault()).isEmpty();
@@ -43,7 +43,7 @@ class DamagedNodeIT {
     }
 
     /** Flips a byte in the middle of what was written, where there are entries only. */
-    private static void rot(Path file) throws Exception {
+    private static void corrupt(Path file) throws Exception {
         try (FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer block = ByteBuffer.allocate(512);

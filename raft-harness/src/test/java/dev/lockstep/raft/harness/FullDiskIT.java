@@ -47,7 +47,7 @@ class FullDiskIT {
                 cluster.awaitLeader(others);
                 load.awaitProgress(others, WRITES);
             }
-            leader.awaitRoom();
+            leader.awaitFreeSpace();
             cluster.transferTo(leader);
             load.awaitProgress(cluster.nodes(), WRITES);
             ClusterCheck.endOf(load, cluster.nodes());
@@ -66,7 +66,7 @@ class FullDiskIT {
                 takesNoSnapshot(follower);
                 load.awaitProgress(others, WRITES);
             }
-            follower.awaitRoom();
+            follower.awaitFreeSpace();
             cluster.awaitCaughtUp(follower);
             load.awaitProgress(cluster.nodes(), WRITES);
             ClusterCheck.endOf(load, cluster.nodes());

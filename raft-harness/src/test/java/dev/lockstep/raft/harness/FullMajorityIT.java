@@ -46,7 +46,7 @@ class FullMajorityIT {
 
             disk.empty();
             for (ServerNode node : full) {
-                node.awaitRoom();
+                node.awaitFreeSpace();
             }
             load.awaitProgress(cluster.nodes(), WRITES);
             ClusterCheck.endOf(load, cluster.nodes());

@@ -41,7 +41,7 @@ class GrowingDiskIT {
             load.awaitProgress(others, WRITES);
 
             disk.enlargeTo(2 * MEBIBYTES);
-            small.awaitRoom();
+            small.awaitFreeSpace();
             cluster.transferTo(small);
             load.awaitProgress(cluster.nodes(), WRITES);
             ClusterCheck.endOf(load, cluster.nodes());

@@ -106,7 +106,7 @@ class PausedFollowersIT {
                 assertThat(client.run(jedis -> jedis.set("large", large)))
                         .isInstanceOf(Outcome.Done.class);
             }
-            Patience.until(
+            Await.until(
                     () -> leader + " keeps " + bytesIn(leader.data()) + " bytes",
                     () -> bytesIn(leader.data()) < MOST_KEPT_BYTES);
             assertThat(pause).isNotNull();

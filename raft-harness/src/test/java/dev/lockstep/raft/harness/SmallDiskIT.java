@@ -40,7 +40,7 @@ class SmallDiskIT {
             cluster.awaitLeader(others);
 
             disk.empty();
-            small.awaitRoom();
+            small.awaitFreeSpace();
             cluster.awaitCaughtUp(small);
             load.awaitProgress(cluster.nodes(), WRITES);
             ClusterCheck.endOf(load, cluster.nodes());

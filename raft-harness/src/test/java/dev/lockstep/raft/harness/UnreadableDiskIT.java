@@ -30,8 +30,7 @@ class UnreadableDiskIT {
                     "--cache-bytes=4096", "--segment-bytes=65536", "--kept-log-bytes=0");
 
     @Test
-    void leaderWithUnreadableLogStepsDownAndPeersSupplyEntries()
-            throws Exception {
+    void leaderWithUnreadableLogStepsDownAndPeersSupplyEntries() throws Exception {
         ServerCluster cluster = extension.cluster();
         try (Load load = Load.start(cluster.nodes(), 1)) {
             load.awaitProgress(cluster.nodes(), WRITES);
@@ -42,7 +41,7 @@ class UnreadableDiskIT {
             try (Strace failing = Injection.into(leader, READS, FAIL, segments(leader))) {
                 cluster.start(slow);
                 cluster.awaitCaughtUp(slow);
-                Patience.until(
+                Await.until(
                         () -> leader + " doesn't say that it can't read",
                         () -> leader.log().contains("LOG_CORRUPT"));
                 cluster.awaitLeader(cluster.others(leader));

@@ -42,7 +42,7 @@ class UnreadableStartIT {
             victim.process().stop();
             for (Path file : FileKind.files(victim.data())) {
                 cluster.launch(victim, READS, FAIL, List.of(file));
-                Patience.until(
+                Await.until(
                         () -> victim + " neither answers nor ends",
                         () -> !victim.process().isAlive() || victim.status() != null);
                 if (victim.process().isAlive()) {

@@ -14,7 +14,7 @@ class WipedNodeIT {
 
     @Test
     void aNodeThatLostItsDirectoryIsNoVoterAnyMoreAndIsReplaced() throws Exception {
-        HarmedNode node = new HarmedNode(extension.cluster());
-        node.comesBackAsAStrangerAndIsReplaced(ServerNode::wipe, "AMNESIA", node.victim().name());
+        DamagedNode node = new DamagedNode(extension.cluster());
+        node.restartAndExpectReplacement(ServerNode::wipe, "AMNESIA", node.victim().name());
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv;
 
+import dev.lockstep.raft.config.HostConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

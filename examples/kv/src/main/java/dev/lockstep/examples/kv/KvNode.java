@@ -1,5 +1,8 @@
 package dev.lockstep.examples.kv;
 
+import dev.lockstep.examples.kv.monitor.MonitoringServer;
+import dev.lockstep.examples.kv.monitor.NodeMetrics;
+import dev.lockstep.examples.kv.server.KvServer;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.ClusterId;
@@ -20,29 +23,30 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster node: a Raft host with one group, and a server for Redis clients.
- */
+/** A cluster node: a Raft host with one group, and a server for Redis clients. */
 public final class KvNode implements AutoCloseable {
     static final String GROUP = "kv";
 
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
-    private final @Nullable Meters meters;
-    private final @Nullable HttpPort http;
+    private final @Nullable NodeMetrics meters;
+    private final @Nullable MonitoringServer http;
 
     /**
      * The configuration of a node.
+     *
      * @param cluster the cluster name, the same on all nodes
      * @param node this node's name
      * @param peers the Raft addresses of the nodes, including this one
      * @param founders the initial voters; other nodes join through a membership change
      * @param storage the node's storage
      * @param redis the address for Redis clients; port 0 selects a free port
-     * @param http the address for {@code /live}, {@code /ready} and {@code /metrics}, or null to disable HTTP and metrics
+     * @param http the address for {@code /live}, {@code /ready} and {@code /metrics}, or null to
+     *     disable HTTP and metrics
      * @param tls the TLS settings between nodes, or null for plaintext on a trusted network
-     * @param listedPeersOnly whether to reject nodes that are not in {@code peers}; adding a node then requires restarting the others
+     * @param listedPeersOnly whether to reject nodes that are not in {@code peers}; adding a node
+     *     then requires restarting the others
      * @param options the group's options; see {@link KvNode#options(Duration)}
      */
     public record Config(
@@ -57,7 +61,8 @@ public final class KvNode implements AutoCloseable {
             boolean listedPeersOnly,
             RaftOptions options) {
         /**
-         * Creates a configuration without HTTP or TLS. Any node that knows the cluster name may connect.
+         * Creates a configuration without HTTP or TLS. Any node that knows the cluster name may
+         * connect.
          */
         public Config(
                 ClusterId cluster,
@@ -79,8 +84,8 @@ public final class KvNode implements AutoCloseable {
             RaftHost host,
             RaftGroup group,
             KvServer server,
-            @Nullable Meters meters,
-            @Nullable HttpPort http) {
+            @Nullable NodeMetrics meters,
+            @Nullable MonitoringServer http) {
         this.meters = meters;
         this.http = http;
         this.host = host;
@@ -90,6 +95,7 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Returns the Raft options that the store requires.
+     *
      * @throws IllegalArgumentException if the election timeout is too short
      */
     public static RaftOptions options(Duration electionTimeout) {
@@ -102,6 +108,7 @@ public final class KvNode implements AutoCloseable {
 
     /**
      * Starts a node.
+     *
      * @throws IOException if the data directory or a port cannot be used
      */
     public static KvNode start(Config config) throws IOException {
@@ -146,9 +153,9 @@ public final class KvNode implements AutoCloseable {
             @Nullable NettyTransport tlsTransport,
             Service service)
             throws IOException {
-        Meters meters = service.http() == null ? null : new Meters(node);
+        NodeMetrics meters = service.http() == null ? null : new NodeMetrics(node);
         RaftHost host =
-                builder.metrics(meters == null ? RaftMetrics.NONE : meters.ofHost()).start();
+                builder.metrics(meters == null ? RaftMetrics.NONE : meters.raftMetrics()).start();
         if (meters != null && tlsTransport != null) {
             meters.watchCertificate(tlsTransport);
         }
@@ -164,7 +171,7 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private static KvNode open(Service service, RaftHost host, @Nullable Meters meters)
+    private static KvNode open(Service service, RaftHost host, @Nullable NodeMetrics meters)
             throws IOException {
         KvStore store = new KvStore();
         RaftGroup group = host.open(GROUP, service.founders(), store);
@@ -178,37 +185,32 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private static @Nullable HttpPort listen(
-            @Nullable InetSocketAddress address, RaftHost host, @Nullable Meters meters)
+    private static @Nullable MonitoringServer listen(
+            @Nullable InetSocketAddress address, RaftHost host, @Nullable NodeMetrics meters)
             throws IOException {
         if (address == null || meters == null) {
             return null;
         }
         meters.bind(host);
-        return HttpPort.start(address, new HttpPort.Pages(host::health, meters::scrape));
+        return MonitoringServer.start(
+                address, new MonitoringServer.Endpoints(host::health, meters::scrape));
     }
 
     public RaftGroup group() {
         return group;
     }
 
-    /**
-     * Returns the port for Redis clients.
-     */
+    /** Returns the port for Redis clients. */
     public int redisPort() {
         return server.port();
     }
 
-    /**
-     * Returns the HTTP port, or 0 if HTTP is disabled.
-     */
+    /** Returns the HTTP port, or 0 if HTTP is disabled. */
     public int httpPort() {
         return http == null ? 0 : http.port();
     }
 
-    /**
-     * Stops the node. HTTP stops last, so that it reports "not ready" while the host closes.
-     */
+    /** Stops the node. HTTP stops last, so that it reports "not ready" while the host closes. */
     @Override
     public void close() throws IOException {
         server.close();

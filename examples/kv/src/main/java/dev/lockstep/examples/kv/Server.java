@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv;
 
+import dev.lockstep.examples.kv.command.Version;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
@@ -24,7 +25,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * The server's entry point. Parses the options and runs a node until it is stopped. Startup errors are reported in one line.
+ * The server's entry point. Parses the options and runs a node until it is stopped. Startup errors
+ * are reported in one line.
  */
 @Command(
         name = "server",
@@ -92,9 +94,7 @@ public final class Server implements Callable<Integer> {
         System.exit(run(new PrintWriter(System.err, true, Charset.defaultCharset()), args));
     }
 
-    /**
-     * Runs the server until it stops and returns the exit code.
-     */
+    /** Runs the server until it stops and returns the exit code. */
     static int run(PrintWriter errors, String... args) {
         return run(errors, System.getenv(), args);
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv;
 
+import dev.lockstep.examples.kv.server.KvServer;
 import dev.lockstep.raft.config.ConfigLoader;
 import dev.lockstep.raft.config.HostConfig;
 import java.io.IOException;

@@ -88,7 +88,7 @@ class RestartFromSnapshotTest {
                 Reply expected = i == 7 ? Reply.nil() : Reply.bulk(FILLING + i);
                 assertThat(client.call("GET", "k" + i)).as("k" + i).isEqualTo(expected);
             }
-            assertThat(((Reply.Whole) client.call("TTL", "late")).value()).isBetween(900L, 1_000L);
+            assertThat(((Reply.Int) client.call("TTL", "late")).value()).isBetween(900L, 1_000L);
             assertThat(client.call("DBSIZE")).isEqualTo(Reply.of(KEYS + 1));
         }
     }

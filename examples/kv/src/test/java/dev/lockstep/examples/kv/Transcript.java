@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.demo.RespClient;
+import dev.lockstep.examples.kv.protocol.InlineCommandParser;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.Payload;
 import java.io.EOFException;
@@ -15,10 +16,10 @@ import java.util.stream.Collectors;
  * <p>A script's lines: {@code > a command}, quoted as for redis-cli; {@code < its reply}; comments
  * and empty lines stay.
  */
-final class Transcript {
+public final class Transcript {
     private Transcript() {}
 
-    static String run(String script, RespClient client) throws IOException {
+    public static String run(String script, RespClient client) throws IOException {
         StringBuilder seen = new StringBuilder();
         for (String line : script.split("\n", -1)) {
             if (line.startsWith("> ")) {
@@ -34,7 +35,7 @@ final class Transcript {
     }
 
     private static String call(RespClient client, String command) throws IOException {
-        List<Payload> words = InlineWords.split(command);
+        List<Payload> words = InlineCommandParser.split(command);
         String[] texts = words.stream().map(Payload::asString).toArray(String[]::new);
         try {
             return show(client.call(texts));
@@ -51,14 +52,14 @@ final class Transcript {
             // An error may end with a blank, which editors take away.
             return "-" + failure.text() + (failure.text().endsWith(" ") ? "." : "");
         }
-        if (reply instanceof Reply.Whole number) {
+        if (reply instanceof Reply.Int number) {
             return ":" + number.value();
         }
         if (reply instanceof Reply.Bulk bulk) {
             String text = new String(bulk.bytes().toByteArray(), StandardCharsets.ISO_8859_1);
             return '"' + text.replace("\r", "\\r").replace("\n", "\\n") + '"';
         }
-        if (reply instanceof Reply.Many many) {
+        if (reply instanceof Reply.Array many) {
             return many.all().stream()
                     .map(Transcript::show)
                     .collect(Collectors.joining(" ", "[", "]"));

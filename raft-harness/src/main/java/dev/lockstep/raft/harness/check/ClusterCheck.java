@@ -5,14 +5,13 @@ import dev.lockstep.raft.harness.process.ServerNode;
 import dev.lockstep.raft.harness.workload.Load;
 import java.util.List;
 
-/**
- * Runs all consistency checks at the end of a test.
- */
+/** Runs all consistency checks at the end of a test. */
 public final class ClusterCheck {
     private ClusterCheck() {}
 
     /**
      * Stops the load and checks its history against the given nodes.
+     *
      * @return the state on which all nodes agree
      * @throws AssertionError if a client or a check found a violation
      */

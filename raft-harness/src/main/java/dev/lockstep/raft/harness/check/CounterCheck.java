@@ -5,14 +5,13 @@ import dev.lockstep.raft.harness.process.ServerNode;
 import dev.lockstep.raft.harness.workload.CounterHistory;
 import java.util.List;
 
-/**
- * Checks that no acknowledged increment was lost or applied twice.
- */
+/** Checks that no acknowledged increment was lost or applied twice. */
 public final class CounterCheck {
     private CounterCheck() {}
 
     /**
      * Reads the counter linearizably through each node. Increments must have stopped.
+     *
      * @throws AssertionError if the value is inconsistent with the history
      */
     public static void through(List<ServerNode> nodes, CounterHistory history)
@@ -26,7 +25,9 @@ public final class CounterCheck {
                 if (value < least || value > most) {
                     throw new AssertionError(
                             String.format(
-                                    "the counter is %d through %s; %d increments were " + "acknowledged (highest reply %d) and %d have an " + "unknown outcome",
+                                    "the counter is %d through %s; %d increments were "
+                                            + "acknowledged (highest reply %d) and %d have an "
+                                            + "unknown outcome",
                                     value,
                                     node,
                                     history.acknowledged(),

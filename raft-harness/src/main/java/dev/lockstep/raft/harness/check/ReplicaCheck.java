@@ -1,6 +1,6 @@
 package dev.lockstep.raft.harness.check;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import dev.lockstep.raft.harness.client.NodeClient;
 import dev.lockstep.raft.harness.client.StateDigest;
 import dev.lockstep.raft.harness.process.ServerNode;
@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that replicas at the same applied index have the same state.
- */
+/** Checks that replicas at the same applied index have the same state. */
 public final class ReplicaCheck {
     private final Map<Long, String> hashes = new HashMap<>();
 
@@ -20,14 +18,15 @@ public final class ReplicaCheck {
 
     /**
      * Waits until all replicas have applied the same index. Writes must have stopped.
+     *
      * @return their common state
      * @throws AssertionError if two replicas ever report different states for the same index
      */
     public static StateDigest awaitEqual(List<ServerNode> nodes) throws InterruptedException {
         ReplicaCheck check = new ReplicaCheck();
         List<StateDigest> last = new ArrayList<>();
-        return Patience.await(
-                Patience.DEFAULT,
+        return Await.value(
+                Await.DEFAULT_TIMEOUT,
                 () -> "the replicas did not reach the same index: " + last,
                 () -> {
                     last.clear();

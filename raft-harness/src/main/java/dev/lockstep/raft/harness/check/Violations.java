@@ -3,9 +3,7 @@ package dev.lockstep.raft.harness.check;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Counts violations and keeps the first few messages.
- */
+/** Counts violations and keeps the first few messages. */
 final class Violations {
     private static final int KEPT = 10;
 
@@ -19,9 +17,7 @@ final class Violations {
         }
     }
 
-    /**
-     * Throws an {@link AssertionError} if any violation was recorded.
-     */
+    /** Throws an {@link AssertionError} if any violation was recorded. */
     void throwIfAny() {
         if (count > 0) {
             throw new AssertionError(count + " violations:\n" + String.join("\n", kept));

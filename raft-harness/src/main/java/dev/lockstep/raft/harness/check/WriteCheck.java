@@ -7,7 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks every written key. Acknowledged writes must be present, rejected writes absent, and writes with an unknown outcome either intact or absent.
+ * Checks every written key. Acknowledged writes must be present, rejected writes absent, and writes
+ * with an unknown outcome either intact or absent.
  */
 public final class WriteCheck {
     private static final int KEYS_PER_READ = 500;
@@ -21,6 +22,7 @@ public final class WriteCheck {
 
     /**
      * Reads all keys linearizably through each node. Writes must have stopped.
+     *
      * @throws AssertionError if a value is inconsistent with the history
      */
     public static void through(List<ServerNode> nodes, WriteHistory history)
@@ -62,18 +64,18 @@ public final class WriteCheck {
                 });
     }
 
-    private interface Judge {
-        void judge(String key, @Nullable String value);
+    private interface ValueCheck {
+        void verify(String key, @Nullable String value);
     }
 
-    private static void readAll(NodeClient client, List<String> keys, Judge judge)
+    private static void readAll(NodeClient client, List<String> keys, ValueCheck verify)
             throws InterruptedException {
         for (int from = 0; from < keys.size(); from += KEYS_PER_READ) {
             List<String> some = keys.subList(from, Math.min(from + KEYS_PER_READ, keys.size()));
             List<@Nullable String> values =
                     client.read(jedis -> jedis.mget(some.toArray(String[]::new)));
             for (int i = 0; i < some.size(); i++) {
-                judge.judge(some.get(i), values.get(i));
+                verify.verify(some.get(i), values.get(i));
             }
         }
     }

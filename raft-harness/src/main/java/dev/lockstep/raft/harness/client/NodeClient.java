@@ -1,6 +1,6 @@
 package dev.lockstep.raft.harness.client;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -15,14 +15,13 @@ import redis.clients.jedis.exceptions.JedisConnectionException;
 import redis.clients.jedis.exceptions.JedisDataException;
 
 /**
- * A client of one node. It connects on first use and reconnects after a connection loss. {@link #run} never retries, so each command has exactly one {@link Outcome}.
+ * A client of one node. It connects on first use and reconnects after a connection loss. {@link
+ * #run} never retries, so each command has exactly one {@link Outcome}.
  *
  * <p>Not thread-safe, except that any thread may call {@link #close}.
  */
 public final class NodeClient implements AutoCloseable {
-    /**
-     * Longer than the server's proposal timeout, so that the server times out first.
-     */
+    /** Longer than the server's proposal timeout, so that the server times out first. */
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
 
     private static final Set<String> NOT_DONE =
@@ -43,16 +42,16 @@ public final class NodeClient implements AutoCloseable {
         this.port = port;
     }
 
-    /**
-     * Returns the node's name.
-     */
+    /** Returns the node's name. */
     public String node() {
         return node;
     }
 
     /**
      * Runs one command.
-     * @throws JedisDataException if the server rejects the command as invalid, which is a bug in the test
+     *
+     * @throws JedisDataException if the server rejects the command as invalid, which is a bug in
+     *     the test
      */
     public <T> Outcome<T> run(Function<Jedis, T> command) {
         Jedis connected;
@@ -83,19 +82,15 @@ public final class NodeClient implements AutoCloseable {
         throw error;
     }
 
-    /**
-     * Retries a read-only command until it succeeds.
-     */
+    /** Retries a read-only command until it succeeds. */
     public <T> T read(Function<Jedis, T> command) throws InterruptedException {
-        return Patience.await(
-                Patience.DEFAULT,
+        return Await.value(
+                Await.DEFAULT_TIMEOUT,
                 () -> node + " did not serve a read; last outcome: " + run(command),
                 () -> run(command) instanceof Outcome.Done<T> done ? done.reply() : null);
     }
 
-    /**
-     * Connects if necessary and returns whether there is a connection.
-     */
+    /** Connects if necessary and returns whether there is a connection. */
     public boolean isConnected() {
         try {
             connect();
@@ -105,9 +100,7 @@ public final class NodeClient implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns the node's local status, or null if it does not respond.
-     */
+    /** Returns the node's local status, or null if it does not respond. */
     public @Nullable NodeStatus status() {
         return run(jedis -> NodeStatus.parse(jedis.info("raft")))
                         instanceof Outcome.Done<NodeStatus> done
@@ -115,18 +108,14 @@ public final class NodeClient implements AutoCloseable {
                 : null;
     }
 
-    /**
-     * Returns the digest of the replica's state, or null if it does not respond.
-     */
+    /** Returns the digest of the replica's state, or null if it does not respond. */
     public @Nullable StateDigest digest() {
         return command("RAFT.DIGEST") instanceof Outcome.Done<Object> done
                 ? StateDigest.parse(done.reply())
                 : null;
     }
 
-    /**
-     * Runs a command that Jedis has no method for, such as RAFT.STATUS.
-     */
+    /** Runs a command that Jedis has no method for, such as RAFT.STATUS. */
     public Outcome<Object> command(String... words) {
         byte[] name = words[0].getBytes(StandardCharsets.US_ASCII);
         String[] rest = Arrays.copyOfRange(words, 1, words.length);
@@ -142,9 +131,7 @@ public final class NodeClient implements AutoCloseable {
         return connected;
     }
 
-    /**
-     * Closes the connection. The next command reconnects.
-     */
+    /** Closes the connection. The next command reconnects. */
     @Override
     public void close() {
         Jedis connected = connection;

@@ -5,6 +5,7 @@ import java.util.stream.Collectors;
 
 /**
  * A replica's status, from the Raft section of INFO.
+ *
  * @param leader the leader's name, or empty if unknown
  * @param diskFull why the disk is not accepting entries, or empty if it is
  * @param fault the replica's fault, or empty if it has none

@@ -7,9 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * A server's output across all its restarts.
- */
+/** A server's output across all its restarts. */
 public record LogFile(Path path) {
     public List<String> lines() {
         try {
@@ -25,9 +23,7 @@ public record LogFile(Path path) {
         return lines().stream().anyMatch(line -> line.contains(text));
     }
 
-    /**
-     * Returns the last lines as one string.
-     */
+    /** Returns the last lines as one string. */
     public String tail(int count) {
         List<String> all = lines();
         return String.join("\n", all.subList(Math.max(0, all.size() - count), all.size()));

@@ -9,7 +9,10 @@ import java.util.Locale;
 /**
  * A loopback port that stays reserved while its server is down.
  *
- * <p>Linux lets several sockets bind a port if all set SO_REUSEADDR and none is listening yet. An idle bound socket thus keeps the port from being assigned as an ephemeral port, while the server can still listen on it. Other systems do not allow this, so there the port is released immediately and the caller must be prepared to retry with another one.
+ * <p>Linux lets several sockets bind a port if all set SO_REUSEADDR and none is listening yet. An
+ * idle bound socket thus keeps the port from being assigned as an ephemeral port, while the server
+ * can still listen on it. Other systems do not allow this, so there the port is released
+ * immediately and the caller must be prepared to retry with another one.
  */
 final class ReservedPort implements AutoCloseable {
     private static final boolean CAN_HOLD =

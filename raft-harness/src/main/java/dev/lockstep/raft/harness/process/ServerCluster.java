@@ -1,6 +1,6 @@
 package dev.lockstep.raft.harness.process;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import dev.lockstep.raft.harness.client.NodeClient;
 import dev.lockstep.raft.harness.client.NodeStatus;
 import java.io.IOException;
@@ -15,13 +15,9 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster of key-value server processes on this machine.
- */
+/** A cluster of key-value server processes on this machine. */
 public final class ServerCluster implements AutoCloseable {
-    /**
-     * The election timeout of every node.
-     */
+    /** The election timeout of every node. */
     public static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
     private static final int PORT_ATTEMPTS = 5;
@@ -36,6 +32,7 @@ public final class ServerCluster implements AutoCloseable {
 
     /**
      * Starts nodes n1, n2, … and waits for a leader.
+     *
      * @param directory an empty or missing directory for the nodes' data and logs
      */
     public static ServerCluster start(Path directory, int size)
@@ -45,6 +42,7 @@ public final class ServerCluster implements AutoCloseable {
 
     /**
      * Test-specific cluster settings.
+     *
      * @param elsewhere alternative parent directories for data, by node name
      * @param options extra command-line options for every server
      */
@@ -54,17 +52,13 @@ public final class ServerCluster implements AutoCloseable {
             options = List.copyOf(options);
         }
 
-        /**
-         * Creates a plan with the default data directories.
-         */
+        /** Creates a plan with the default data directories. */
         public Plan(String... options) {
             this(Map.of(), List.of(options));
         }
     }
 
-    /**
-     * As {@link #start(Path, int)}, with the given settings.
-     */
+    /** As {@link #start(Path, int)}, with the given settings. */
     public static ServerCluster start(Path directory, int size, Plan plan)
             throws IOException, InterruptedException {
         return start(directory, size, plan, node -> {});
@@ -111,30 +105,26 @@ public final class ServerCluster implements AutoCloseable {
         return nodes;
     }
 
-    /**
-     * Returns all nodes except the given one.
-     */
+    /** Returns all nodes except the given one. */
     public List<ServerNode> others(ServerNode node) {
         return nodes.stream().filter(each -> each != node).toList();
     }
 
-    /**
-     * Starts a stopped node and waits until it responds.
-     */
+    /** Starts a stopped node and waits until it responds. */
     public void start(ServerNode node) throws InterruptedException {
         node.launch(peers);
-        node.awaitAnswer();
+        node.awaitResponsive();
     }
 
-    /**
-     * Starts a stopped node without waiting, for tests in which startup may fail.
-     */
+    /** Starts a stopped node without waiting, for tests in which startup may fail. */
     public void launch(ServerNode node) {
         node.launch(peers);
     }
 
     /**
-     * As {@link #launch(ServerNode)}, and injects a fault on the given files until the process exits.
+     * As {@link #launch(ServerNode)}, and injects a fault on the given files until the process
+     * exits.
+     *
      * @param call the system call
      * @param what the fault, in the syntax after the first colon of strace's {@code -e inject}
      */
@@ -142,19 +132,15 @@ public final class ServerCluster implements AutoCloseable {
         node.launch(Strace.prefix(call, what, files), peers);
     }
 
-    /**
-     * Starts all nodes, which must be stopped, and waits until they respond.
-     */
+    /** Starts all nodes, which must be stopped, and waits until they respond. */
     public void startAll() throws InterruptedException {
         nodes.forEach(node -> node.launch(peers));
         for (ServerNode node : nodes) {
-            node.awaitAnswer();
+            node.awaitResponsive();
         }
     }
 
-    /**
-     * Sends SIGKILL to all nodes at nearly the same time and waits until they exit.
-     */
+    /** Sends SIGKILL to all nodes at nearly the same time and waits until they exit. */
     public void killAll() throws InterruptedException {
         nodes.forEach(node -> node.process().signalKill());
         for (ServerNode node : nodes) {
@@ -162,19 +148,15 @@ public final class ServerCluster implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits until all nodes agree on the leader and term.
-     */
+    /** Waits until all nodes agree on the leader and term. */
     public ServerNode awaitLeader() throws InterruptedException {
         return awaitLeader(nodes);
     }
 
-    /**
-     * Waits until the given nodes agree on the term and on a leader among them.
-     */
+    /** Waits until the given nodes agree on the term and on a leader among them. */
     public ServerNode awaitLeader(List<ServerNode> among) throws InterruptedException {
-        return Patience.await(
-                Patience.DEFAULT,
+        return Await.value(
+                Await.DEFAULT_TIMEOUT,
                 () -> "no leader among " + among + ": " + statusOf(among),
                 () -> leaderOf(among));
     }
@@ -191,66 +173,57 @@ public final class ServerCluster implements AutoCloseable {
                 .orElse(null);
     }
 
-    /**
-     * Omits nodes that do not respond.
-     */
+    /** Omits nodes that do not respond. */
     private static List<NodeStatus> statusOf(List<ServerNode> among) {
         return among.stream().map(ServerNode::status).filter(Objects::nonNull).toList();
     }
 
-    /**
-     * Transfers leadership to the node.
-     */
+    /** Transfers leadership to the node. */
     public void transferTo(ServerNode node) throws InterruptedException {
         transferTo(node, nodes);
     }
 
-    /**
-     * Transfers leadership to the node while only the given nodes are running.
-     */
+    /** Transfers leadership to the node while only the given nodes are running. */
     public void transferTo(ServerNode node, List<ServerNode> running) throws InterruptedException {
-        Patience.until(
+        Await.until(
                 () -> node + " did not become the leader: " + statusOf(nodes),
                 () -> {
                     ServerNode leader = awaitLeader(running);
                     if (leader != node) {
-                        ask(leader, "RAFT.TRANSFER", node.name());
+                        send(leader, "RAFT.TRANSFER", node.name());
                     }
                     return leader == node;
                 });
     }
 
     /**
-     * Replaces the node's old incarnation in the membership with its current one. A node rejoins this way after losing its directory or its durable state.
+     * Replaces the node's old incarnation in the membership with its current one. A node rejoins
+     * this way after losing its directory or its durable state.
      */
     public void replace(ServerNode node) throws InterruptedException {
-        Patience.until(
+        Await.until(
                 () -> node + " did not rejoin: " + statusOf(nodes),
                 () -> {
                     NodeStatus status = node.status();
                     boolean isMember = status != null && status.fault().isEmpty();
                     if (!isMember) {
-                        ask(awaitLeader(others(node)), "RAFT.MEMBERS", "REPLACE", node.name());
+                        send(awaitLeader(others(node)), "RAFT.MEMBERS", "REPLACE", node.name());
                     }
                     return isMember;
                 });
     }
 
-    /**
-     * Ignores the outcome; callers poll for the effect and retry.
-     */
-    private static void ask(ServerNode node, String... words) {
+    /** Ignores the outcome; callers poll for the effect and retry. */
+    private static void send(ServerNode node, String... words) {
         try (NodeClient client = node.client()) {
             client.command(words);
         }
     }
 
-    /**
-     * Waits until the node has applied the highest commit index that any node reports now.
-     */
+    /** Waits until the node has applied the highest commit index that any node reports now. */
     public void awaitCaughtUp(ServerNode node) throws InterruptedException {
         long goal = statusOf(nodes).stream().mapToLong(NodeStatus::commit).max().orElse(0);
-        Patience.until(
+        Await.until(
                 () -> node + " did not reach index " + goal + ": " + node.status(),
                 () -> {
                     NodeStatus status = node.status();
@@ -258,16 +231,12 @@ public final class ServerCluster implements AutoCloseable {
                 });
     }
 
-    /**
-     * Returns the highest term that any node reports.
-     */
+    /** Returns the highest term that any node reports. */
     public long term() {
         return statusOf(nodes).stream().mapToLong(NodeStatus::term).max().orElse(0);
     }
 
-    /**
-     * Returns each node's status and last log lines, for a failure report.
-     */
+    /** Returns each node's status and last log lines, for a failure report. */
     public String report() {
         StringBuilder text = new StringBuilder();
         for (ServerNode node : nodes) {
@@ -280,9 +249,7 @@ public final class ServerCluster implements AutoCloseable {
 
     private static final int REPORTED_LINES = 60;
 
-    /**
-     * Writes a thread dump to the log of every running node.
-     */
+    /** Writes a thread dump to the log of every running node. */
     public void dumpThreads() throws InterruptedException {
         for (ServerNode node : nodes) {
             if (node.process().isAlive()) {

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.harness.process;
 
 import dev.lockstep.examples.kv.Server;
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import dev.lockstep.raft.harness.client.NodeClient;
 import dev.lockstep.raft.harness.client.NodeStatus;
 import java.io.IOException;
@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster node, which keeps its name, ports and data directory across process restarts.
- */
+/** A cluster node, which keeps its name, ports and data directory across process restarts. */
 public final class ServerNode implements AutoCloseable {
     private final String name;
     private final Path data;
@@ -45,9 +43,7 @@ public final class ServerNode implements AutoCloseable {
         return name;
     }
 
-    /**
-     * Returns the data directory, which the first start creates.
-     */
+    /** Returns the data directory, which the first start creates. */
     public Path data() {
         return data;
     }
@@ -66,43 +62,33 @@ public final class ServerNode implements AutoCloseable {
         this.clusterName = clusterName;
     }
 
-    /**
-     * Returns the port for Redis clients.
-     */
+    /** Returns the port for Redis clients. */
     public int redisPort() {
         return redisPort.number();
     }
 
-    /**
-     * Returns this node's entry for {@code --peers}.
-     */
+    /** Returns this node's entry for {@code --peers}. */
     String peer() {
         return name + "=127.0.0.1:" + raftPort.number();
     }
 
-    /**
-     * Returns a new client that connects on demand.
-     */
+    /** Returns a new client that connects on demand. */
     public NodeClient client() {
         return new NodeClient(name, redisPort());
     }
 
-    /**
-     * Returns the node's status, or null if it does not respond.
-     */
+    /** Returns the node's status, or null if it does not respond. */
     public @Nullable NodeStatus status() {
         try (NodeClient client = client()) {
             return client.status();
         }
     }
 
-    /**
-     * Waits until the node reports a matching status.
-     */
+    /** Waits until the node reports a matching status. */
     public NodeStatus awaitStatus(String what, Predicate<NodeStatus> wanted)
             throws InterruptedException {
-        return Patience.await(
-                Patience.DEFAULT,
+        return Await.value(
+                Await.DEFAULT_TIMEOUT,
                 () -> name + " is not " + what + ": " + status(),
                 () -> {
                     NodeStatus status = status();
@@ -110,32 +96,24 @@ public final class ServerNode implements AutoCloseable {
                 });
     }
 
-    /**
-     * Waits until the node reports a fault.
-     */
+    /** Waits until the node reports a fault. */
     public NodeStatus awaitFault() throws InterruptedException {
         return awaitStatus("reporting a fault", status -> !status.fault().isEmpty());
     }
 
-    /**
-     * Waits until the node reports a full disk and no fault.
-     */
+    /** Waits until the node reports a full disk and no fault. */
     public void awaitDiskFull() throws InterruptedException {
         awaitStatus(
                 "reporting a full disk and no fault",
                 status -> status.diskFull().startsWith("DISK_FULL") && status.fault().isEmpty());
     }
 
-    /**
-     * Waits until the node no longer reports a full disk.
-     */
-    public void awaitRoom() throws InterruptedException {
+    /** Waits until the node no longer reports a full disk. */
+    public void awaitFreeSpace() throws InterruptedException {
         awaitStatus("reporting free disk space", status -> status.diskFull().isEmpty());
     }
 
-    /**
-     * Returns the most recently started process, which may have exited.
-     */
+    /** Returns the most recently started process, which may have exited. */
     public ServerProcess process() {
         ServerProcess last = process;
         if (last == null) {
@@ -146,6 +124,7 @@ public final class ServerNode implements AutoCloseable {
 
     /**
      * Starts the server without waiting for it.
+     *
      * @param peers the value of {@code --peers}
      */
     void launch(String peers) {
@@ -184,21 +163,22 @@ public final class ServerNode implements AutoCloseable {
 
     /**
      * Waits until the server responds.
+     *
      * @throws PortInUse if it exited because one of its ports was taken
      * @throws AssertionError if it exited for another reason
      */
-    void awaitAnswer() throws InterruptedException {
-        Patience.until(
+    void awaitResponsive() throws InterruptedException {
+        Await.until(
                 () -> name + " is not responding",
                 () -> {
                     if (!process().isAlive()) {
-                        throwEnded();
+                        throwExited();
                     }
                     return status() != null;
                 });
     }
 
-    private void throwEnded() {
+    private void throwExited() {
         String last = log.tail(1);
         // Upgrade tests also run the released server, which prints "can't".
         if (last.contains("cannot listen") || last.contains("can't listen")) {
@@ -207,27 +187,23 @@ public final class ServerNode implements AutoCloseable {
         throw new AssertionError(name + " has exited: " + last);
     }
 
-    /**
-     * Deletes the data directory. The node must be stopped.
-     */
+    /** Deletes the data directory. The node must be stopped. */
     public void wipe() {
         checkIsDown();
         Directories.delete(data);
     }
 
-    /**
-     * Renames the data directory, so that the node next starts with an empty one.
-     */
-    public void setAside() throws IOException {
+    /** Renames the data directory, so that the node next starts with an empty one. */
+    public void quarantine() throws IOException {
         checkIsDown();
         int number = 1;
-        while (Files.exists(asideAs(number))) {
+        while (Files.exists(quarantinePath(number))) {
             number++;
         }
-        Files.move(data, asideAs(number));
+        Files.move(data, quarantinePath(number));
     }
 
-    private Path asideAs(int number) {
+    private Path quarantinePath(int number) {
         return data.resolveSibling(name + ".aside" + number);
     }
 
@@ -237,9 +213,7 @@ public final class ServerNode implements AutoCloseable {
         }
     }
 
-    /**
-     * Kills the server and releases its ports.
-     */
+    /** Kills the server and releases its ports. */
     @Override
     public void close() throws IOException {
         ServerProcess last = process;
@@ -259,9 +233,7 @@ public final class ServerNode implements AutoCloseable {
         return name;
     }
 
-    /**
-     * Another process took one of the node's ports. A retry with other ports may succeed.
-     */
+    /** Another process took one of the node's ports. A retry with other ports may succeed. */
     static final class PortInUse extends RuntimeException {
         private static final long serialVersionUID = 1;
 

@@ -1,13 +1,14 @@
 package dev.lockstep.raft.harness.process;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 
 /**
- * One run of a server. The server exits when its standard input closes, so it never outlives the test process.
+ * One run of a server. The server exits when its standard input closes, so it never outlives the
+ * test process.
  */
 public final class ServerProcess {
     private final Process process;
@@ -20,6 +21,7 @@ public final class ServerProcess {
 
     /**
      * Starts a process.
+     *
      * @param command a command that exits when its standard input closes
      * @param log the file to which all output is appended
      */
@@ -40,32 +42,24 @@ public final class ServerProcess {
         return process.pid();
     }
 
-    /**
-     * Sends SIGKILL without waiting.
-     */
+    /** Sends SIGKILL without waiting. */
     public void signalKill() {
         process.destroyForcibly();
     }
 
-    /**
-     * Sends SIGKILL and waits for the process to exit.
-     */
+    /** Sends SIGKILL and waits for the process to exit. */
     public void kill() throws InterruptedException {
         signalKill();
         process.waitFor();
     }
 
-    /**
-     * Sends SIGTERM and waits for the process to exit.
-     */
+    /** Sends SIGTERM and waits for the process to exit. */
     public void stop() throws InterruptedException {
         process.destroy();
-        Patience.until(() -> "process " + pid() + " did not exit", () -> !isAlive());
+        Await.until(() -> "process " + pid() + " did not exit", () -> !isAlive());
     }
 
-    /**
-     * Suspends the process until the result is closed. Returns once all threads have stopped.
-     */
+    /** Suspends the process until the result is closed. Returns once all threads have stopped. */
     public Pause pause() throws InterruptedException {
         try {
             return Pause.of(pid());
@@ -76,6 +70,7 @@ public final class ServerProcess {
 
     /**
      * Makes a system call fail or stall until the result is closed.
+     *
      * @param what the fault, in the syntax of strace's {@code -e inject}, such as {@code error=EIO}
      * @throws IOException if this machine does not permit tracing
      */
@@ -83,30 +78,28 @@ public final class ServerProcess {
         return inject(call, what, List.of());
     }
 
-    /**
-     * As {@link #inject(String, String)}, but only for calls on the given files.
-     */
+    /** As {@link #inject(String, String)}, but only for calls on the given files. */
     public Strace inject(String call, String what, List<Path> files)
             throws IOException, InterruptedException {
         return Strace.inject(pid(), call, what, files);
     }
 
-    /**
-     * Requests a thread dump and waits until it is in the log or the process has exited.
-     */
+    /** Requests a thread dump and waits until it is in the log or the process has exited. */
     public void dumpThreads() throws InterruptedException {
         try {
             long before = dumps();
-            new ProcessBuilder("kill", "-QUIT", Long.toString(pid())).redirectErrorStream(true).redirectOutput(ProcessBuilder.Redirect.DISCARD).start().waitFor();
-            Patience.until(() -> "no thread dump", () -> !isAlive() || dumps() > before);
+            new ProcessBuilder("kill", "-QUIT", Long.toString(pid()))
+                    .redirectErrorStream(true)
+                    .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                    .start()
+                    .waitFor();
+            Await.until(() -> "no thread dump", () -> !isAlive() || dumps() > before);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /**
-     * Counts complete thread dumps by the heap summary that ends each one.
-     */
+    /** Counts complete thread dumps by the heap summary that ends each one. */
     private long dumps() {
         return log.lines().stream().filter(line -> line.contains("Metaspace ")).count();
     }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.harness.process;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -9,21 +9,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Injects system call failures or delays into a server with {@code strace}, until closed. If the test process is killed, the server exits and so does {@code strace}.
+ * Injects system call failures or delays into a server with {@code strace}, until closed. If the
+ * test process is killed, the server exits and so does {@code strace}.
  */
 public final class Strace implements AutoCloseable {
     private final Process strace;
     private final long traced;
-    private final Path said;
+    private final Path output;
 
-    private Strace(Process strace, long traced, Path said) {
+    private Strace(Process strace, long traced, Path output) {
         this.strace = strace;
         this.traced = traced;
-        this.said = said;
+        this.output = output;
     }
 
     /**
      * Attaches to a process and waits until all its threads are traced.
+     *
      * @param call comma-separated system calls
      * @param what the fault, in the syntax of {@code -e inject}, such as {@code error=EIO}
      * @param files the affected files, or empty for all
@@ -31,21 +33,21 @@ public final class Strace implements AutoCloseable {
      */
     static Strace inject(long pid, String call, String what, List<Path> files)
             throws IOException, InterruptedException {
-        Path said = Files.createTempFile("strace", ".txt");
+        Path output = Files.createTempFile("strace", ".txt");
         List<String> command = command(call, what, files);
         command.add("--attach=" + pid);
         Process process =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
-                        .redirectOutput(said.toFile())
+                        .redirectOutput(output.toFile())
                         .start();
-        Strace strace = new Strace(process, pid, said);
+        Strace strace = new Strace(process, pid, output);
         try {
-            Patience.until(
+            Await.until(
                     () -> "strace did not attach",
-                    () -> !process.isAlive() || strace.said().contains(" attached"));
+                    () -> !process.isAlive() || strace.output().contains(" attached"));
             if (!process.isAlive()) {
-                throw new IOException("cannot trace process " + pid + ": " + strace.said());
+                throw new IOException("cannot trace process " + pid + ": " + strace.output());
             }
             return strace;
         } catch (IOException | AssertionError e) {
@@ -55,7 +57,8 @@ public final class Strace implements AutoCloseable {
     }
 
     /**
-     * Returns a command prefix that injects the fault from startup. The traced command remains the direct child process.
+     * Returns a command prefix that injects the fault from startup. The traced command remains the
+     * direct child process.
      */
     static List<String> prefix(String call, String what, List<Path> files) {
         List<String> command = command(call, what, files);
@@ -76,31 +79,30 @@ public final class Strace implements AutoCloseable {
         return command;
     }
 
-    private String said() {
+    private String output() {
         try {
-            return Files.readString(said, StandardCharsets.UTF_8);
+            return Files.readString(output, StandardCharsets.UTF_8);
         } catch (IOException e) {
             return e.toString();
         }
     }
 
-    /**
-     * Detaches and waits until no thread is traced.
-     */
+    /** Detaches and waits until no thread is traced. */
     @Override
     public void close() throws IOException {
         try {
-            letGo();
+            detach();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        Files.deleteIfExists(said);
+        Files.deleteIfExists(output);
     }
 
     /**
-     * Detaches while the process is suspended. Detaching during an injected call would fail it with ENOSYS, which no real disk returns.
+     * Detaches while the process is suspended. Detaching during an injected call would fail it with
+     * ENOSYS, which no real disk returns.
      */
-    private void letGo() throws IOException, InterruptedException {
+    private void detach() throws IOException, InterruptedException {
         Pause pause = null;
         if (strace.isAlive()) {
             try {

@@ -1,5 +1,6 @@
 /**
- * Starts, kills, pauses and restarts server processes, and injects system call faults. Runs on the test thread.
+ * Starts, kills, pauses and restarts server processes, and injects system call faults. Runs on the
+ * test thread.
  */
 @NullMarked
 package dev.lockstep.raft.harness.process;

@@ -5,13 +5,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Records the outcomes of increments of a single counter. Thread-safe.
- */
+/** Records the outcomes of increments of a single counter. Thread-safe. */
 public final class CounterHistory {
-    /**
-     * The counter's key.
-     */
+    /** The counter's key. */
     public static final String KEY = "counter";
 
     private final Set<Long> replies = ConcurrentHashMap.newKeySet();
@@ -19,7 +15,9 @@ public final class CounterHistory {
 
     /**
      * Records the outcome of an increment. Call exactly once per increment.
-     * @throws AssertionError if two increments returned the same value, which means that one was lost
+     *
+     * @throws AssertionError if two increments returned the same value, which means that one was
+     *     lost
      */
     public void record(Outcome<Long> outcome) {
         if (outcome instanceof Outcome.Done<Long> done) {
@@ -39,9 +37,7 @@ public final class CounterHistory {
         return unknown.get();
     }
 
-    /**
-     * Returns the highest acknowledged value, or 0 if there is none.
-     */
+    /** Returns the highest acknowledged value, or 0 if there is none. */
     public long highest() {
         return replies.stream().mapToLong(Long::longValue).max().orElse(0);
     }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.harness.workload;
 
-import dev.lockstep.raft.harness.Patience;
+import dev.lockstep.raft.harness.Await;
 import dev.lockstep.raft.harness.process.ServerNode;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs clients against all nodes, each on its own thread.
- */
+/** Runs clients against all nodes, each on its own thread. */
 public final class Load implements AutoCloseable {
     private final WriteHistory writes = new WriteHistory();
     private final CounterHistory counter = new CounterHistory();
@@ -45,13 +43,14 @@ public final class Load implements AutoCloseable {
     }
 
     /**
-     * Waits until, on each given node, some client has had {@code more} further writes acknowledged.
+     * Waits until, on each given node, some client has had {@code more} further writes
+     * acknowledged.
      */
     public void awaitProgress(List<ServerNode> through, long more) throws InterruptedException {
         Map<LoadClient, Long> goals = new HashMap<>();
         clients.forEach(client -> goals.put(client, client.acknowledged() + more));
         for (ServerNode node : through) {
-            Patience.until(
+            Await.until(
                     () -> "too few writes were acknowledged through " + node,
                     () -> {
                         throwFailure();
@@ -64,12 +63,13 @@ public final class Load implements AutoCloseable {
 
     /**
      * Stops all clients and waits for their in-flight commands.
+     *
      * @throws AssertionError if a client observed a violation
      */
     public void stop() throws InterruptedException {
         clients.forEach(LoadClient::stop);
         for (Thread thread : threads) {
-            Patience.until(() -> thread + " did not stop", () -> !thread.isAlive());
+            Await.until(() -> thread + " did not stop", () -> !thread.isAlive());
         }
         throwFailure();
     }
@@ -84,9 +84,7 @@ public final class Load implements AutoCloseable {
         }
     }
 
-    /**
-     * Disconnects all clients without waiting.
-     */
+    /** Disconnects all clients without waiting. */
     @Override
     public void close() {
         clients.forEach(LoadClient::close);

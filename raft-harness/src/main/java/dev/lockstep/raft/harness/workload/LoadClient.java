@@ -6,12 +6,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of one node. Until stopped, it writes a key, reads the latest key written by any client, and increments the counter.
+ * A client of one node. Until stopped, it writes a key, reads the latest key written by any client,
+ * and increments the counter.
  */
 final class LoadClient implements Runnable, AutoCloseable {
-    /**
-     * The delay after a rejected command.
-     */
+    /** The delay after a rejected command. */
     private static final long BACKOFF_MILLIS = 100;
 
     private final String name;
@@ -34,16 +33,12 @@ final class LoadClient implements Runnable, AutoCloseable {
         return client.node();
     }
 
-    /**
-     * Returns the number of this client's acknowledged writes.
-     */
+    /** Returns the number of this client's acknowledged writes. */
     long acknowledged() {
         return acknowledged.get();
     }
 
-    /**
-     * Returns the failure that stopped this client, or null.
-     */
+    /** Returns the failure that stopped this client, or null. */
     @Nullable Throwable failure() {
         return failure;
     }
@@ -72,9 +67,7 @@ final class LoadClient implements Runnable, AutoCloseable {
         backOff(outcome);
     }
 
-    /**
-     * Reads a key whose write was already acknowledged, so the value must be visible.
-     */
+    /** Reads a key whose write was already acknowledged, so the value must be visible. */
     private void readNewest() throws InterruptedException {
         String key = writes.newest();
         if (key == null) {
@@ -95,7 +88,12 @@ final class LoadClient implements Runnable, AutoCloseable {
         if (outcome instanceof Outcome.Done<Long> done) {
             if (done.reply() <= lastCount) {
                 throw new AssertionError(
-                        "the counter did not increase through " + node() + ": it went from " + lastCount + " to " + done.reply());
+                        "the counter did not increase through "
+                                + node()
+                                + ": it went from "
+                                + lastCount
+                                + " to "
+                                + done.reply());
             }
             lastCount = done.reply();
         }
@@ -108,16 +106,12 @@ final class LoadClient implements Runnable, AutoCloseable {
         }
     }
 
-    /**
-     * Stops the client after its current iteration.
-     */
+    /** Stops the client after its current iteration. */
     void stop() {
         stopping = true;
     }
 
-    /**
-     * Closes the connection, which aborts the in-flight command.
-     */
+    /** Closes the connection, which aborts the in-flight command. */
     @Override
     public void close() {
         stop();

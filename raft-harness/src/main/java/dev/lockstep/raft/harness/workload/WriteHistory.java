@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the outcomes of writes. Each write has a unique key and value, so a later read identifies it regardless of when it took effect. Thread-safe.
+ * Records the outcomes of writes. Each write has a unique key and value, so a later read identifies
+ * it regardless of when it took effect. Thread-safe.
  */
 public final class WriteHistory {
     private final Queue<String> acknowledged = new ConcurrentLinkedQueue<>();
@@ -18,16 +19,12 @@ public final class WriteHistory {
     private final AtomicLong acknowledgedCount = new AtomicLong();
     private final AtomicReference<@Nullable String> newest = new AtomicReference<>();
 
-    /**
-     * Returns the only value that is ever written to the key.
-     */
+    /** Returns the only value that is ever written to the key. */
     public static String valueOf(String key) {
         return "value of " + key;
     }
 
-    /**
-     * Records the outcome of a write. Call exactly once per key.
-     */
+    /** Records the outcome of a write. Call exactly once per key. */
     public void record(String key, Outcome<String> outcome) {
         if (outcome instanceof Outcome.Done) {
             acknowledged.add(key);
@@ -40,9 +37,7 @@ public final class WriteHistory {
         }
     }
 
-    /**
-     * Returns the most recently acknowledged key, or null if there is none.
-     */
+    /** Returns the most recently acknowledged key, or null if there is none. */
     @Nullable String newest() {
         return newest.get();
     }
@@ -51,23 +46,17 @@ public final class WriteHistory {
         return acknowledgedCount.get();
     }
 
-    /**
-     * Returns the keys that must be present.
-     */
+    /** Returns the keys that must be present. */
     public List<String> acknowledged() {
         return List.copyOf(acknowledged);
     }
 
-    /**
-     * Returns the keys that must be absent.
-     */
+    /** Returns the keys that must be absent. */
     public List<String> failed() {
         return List.copyOf(failed);
     }
 
-    /**
-     * Returns the keys that may be either present or absent.
-     */
+    /** Returns the keys that may be either present or absent. */
     public List<String> unknown() {
         return List.copyOf(unknown);
     }

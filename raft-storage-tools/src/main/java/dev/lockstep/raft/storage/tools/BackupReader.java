@@ -20,33 +20,32 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a backup after validating all of it, including the snapshot and every entry.
- */
-final class BackupReader implements Content {
+/** Reads a backup after validating all of it, including the snapshot and every entry. */
+final class BackupReader implements ReplicaData {
     private static final int BUFFER_BYTES = 1 << 18;
 
     private final Path file;
-    private final Backup head;
-    private final long headBytes;
+    private final BackupHeader header;
+    private final long headerBytes;
     private @Nullable SnapshotMeta snapshot;
     private LogPosition last = LogPosition.ZERO;
 
-    private BackupReader(Path file, Backup head, long headBytes) {
+    private BackupReader(Path file, BackupHeader header, long headerBytes) {
         this.file = file;
-        this.head = head;
-        this.headBytes = headBytes;
+        this.header = header;
+        this.headerBytes = headerBytes;
     }
 
     /**
      * Opens and validates a backup.
-     * @throws Refused if the file is not a valid backup
+     *
+     * @throws RefusedException if the file is not a valid backup
      */
     static BackupReader open(Path file) throws IOException {
-        checkWhole(file);
-        try (Counted counted = new Counted(file)) {
+        verifyChecksum(file);
+        try (CountingStream counted = new CountingStream(file)) {
             DataInputStream in = new DataInputStream(counted);
-            BackupReader reader = new BackupReader(file, Backup.readFrom(in), counted.read);
+            BackupReader reader = new BackupReader(file, BackupHeader.readFrom(in), counted.read);
             reader.check();
             return reader;
         } catch (EOFException | IllegalArgumentException e) {
@@ -54,8 +53,8 @@ final class BackupReader implements Content {
         }
     }
 
-    Backup head() {
-        return head;
+    BackupHeader header() {
+        return header;
     }
 
     @Override
@@ -66,17 +65,17 @@ final class BackupReader implements Content {
     @Override
     public InputStream openSnapshot() throws IOException {
         InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES);
-        in.skipNBytes(headBytes);
-        return new Part(in, head.snapshotBytes());
+        in.skipNBytes(headerBytes);
+        return new BoundedStream(in, header.snapshotBytes());
     }
 
     @Override
-    public void entries(Taker taker) throws IOException {
-        try (Counted counted = new Counted(file)) {
-            counted.skipNBytes(headBytes + head.snapshotBytes());
+    public void entries(EntryConsumer consumer) throws IOException {
+        try (CountingStream counted = new CountingStream(file)) {
+            counted.skipNBytes(headerBytes + header.snapshotBytes());
             DataInputStream in = new DataInputStream(counted);
-            long end = Files.size(file) - Backup.END_BYTES;
-            for (long i = 0; i < head.entries(); i++) {
+            long end = Files.size(file) - BackupHeader.TRAILER_BYTES;
+            for (long i = 0; i < header.entries(); i++) {
                 int code = in.readByte();
                 long term = in.readLong();
                 long index = in.readLong();
@@ -86,7 +85,7 @@ final class BackupReader implements Content {
                     throw damaged(file, "invalid entry size " + size);
                 }
                 byte[] payload = in.readNBytes(size);
-                taker.take(
+                consumer.accept(
                         List.of(
                                 new Entry(
                                         term,
@@ -99,12 +98,15 @@ final class BackupReader implements Content {
     }
 
     private void check() throws IOException {
-        if (head.snapshotBytes() > 0) {
+        if (header.snapshotBytes() > 0) {
             try (InputStream in = openSnapshot()) {
                 SnapshotReader reader = new SnapshotReader(in, "the snapshot in " + file);
                 SnapshotId id = reader.finish();
-                if (!reader.group().equals(head.group()) || id.bytes() != head.snapshotBytes()) {
-                    throw damaged(file, "its snapshot at " + id.position() + " does not match the header");
+                if (!reader.group().equals(header.group())
+                        || id.bytes() != header.snapshotBytes()) {
+                    throw damaged(
+                            file,
+                            "its snapshot at " + id.position() + " does not match the header");
                 }
                 snapshot = reader.meta();
             }
@@ -114,23 +116,24 @@ final class BackupReader implements Content {
                 entries -> {
                     for (Entry entry : entries) {
                         if (entry.index() != last.index() + 1 || entry.term() < last.term()) {
-                            throw damaged(file, "entry " + entry.position() + " cannot follow " + last);
+                            throw damaged(
+                                    file, "entry " + entry.position() + " cannot follow " + last);
                         }
                         last = entry.position();
                     }
                 });
-        if (!last.equals(head.last()) || head.term() < last.term()) {
-            throw damaged(file, "it ends at " + last + " instead of " + head.last());
+        if (!last.equals(header.last()) || header.term() < last.term()) {
+            throw damaged(file, "it ends at " + last + " instead of " + header.last());
         }
     }
 
-    private static void checkWhole(Path file) throws IOException {
+    private static void verifyChecksum(Path file) throws IOException {
         CRC32C crc = new CRC32C();
         long size = Files.size(file);
         try (DataInputStream in =
                 new DataInputStream(
                         new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
-            if (size < Long.BYTES + Backup.END_BYTES) {
+            if (size < Long.BYTES + BackupHeader.TRAILER_BYTES) {
                 throw damaged(file, "it has only " + size + " bytes");
             }
             byte[] part = new byte[1 << 16];
@@ -140,7 +143,7 @@ final class BackupReader implements Content {
                 if (count == 0) {
                     throw damaged(file, "it was truncated while being read");
                 }
-                if (first && ByteBuffer.wrap(part).getLong() != Backup.MAGIC) {
+                if (first && ByteBuffer.wrap(part).getLong() != BackupHeader.MAGIC) {
                     throw damaged(file, "it does not start with the backup signature");
                 }
                 first = false;
@@ -153,19 +156,20 @@ final class BackupReader implements Content {
         }
     }
 
-    private static Refused damaged(Path file, String what) {
-        return new Refused(
-                file + " is not a valid backup: " + what + ". Nothing was changed. Its contents cannot be trusted; use another backup.");
+    private static RefusedException damaged(Path file, String what) {
+        return new RefusedException(
+                file
+                        + " is not a valid backup: "
+                        + what
+                        + ". Nothing was changed. Its contents cannot be trusted; use another backup.");
     }
 
-    /**
-     * Reads a file and counts the bytes consumed.
-     */
-    private static final class Counted extends InputStream {
+    /** Reads a file and counts the bytes consumed. */
+    private static final class CountingStream extends InputStream {
         private final InputStream in;
         long read;
 
-        Counted(Path file) throws IOException {
+        CountingStream(Path file) throws IOException {
             in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES);
         }
 
@@ -189,13 +193,11 @@ final class BackupReader implements Content {
         }
     }
 
-    /**
-     * Reads at most a given number of bytes from a stream.
-     */
-    private static final class Part extends FilterInputStream {
+    /** Reads at most a given number of bytes from a stream. */
+    private static final class BoundedStream extends FilterInputStream {
         private long left;
 
-        Part(InputStream in, long bytes) {
+        BoundedStream(InputStream in, long bytes) {
             super(in);
             left = bytes;
         }

@@ -14,37 +14,36 @@ import java.nio.file.StandardCopyOption;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
-/**
- * Writes a backup to a temporary file, syncs and validates it, then renames it into place.
- */
+/** Writes a backup to a temporary file, syncs and validates it, then renames it into place. */
 final class BackupWriter {
     private BackupWriter() {}
 
-    static void write(Path file, Backup head, Content content) throws IOException {
+    static void write(Path file, BackupHeader header, ReplicaData content) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-            throw new Refused(file + " already exists. Nothing was written. Choose a new file name.");
+            throw new RefusedException(
+                    file + " already exists. Nothing was written. Choose a new file name.");
         }
-        Path aside = file.resolveSibling(file.getFileName() + ".unfinished");
-        Files.deleteIfExists(aside); // never write through a leftover link
+        Path temporary = file.resolveSibling(file.getFileName() + ".unfinished");
+        Files.deleteIfExists(temporary); // never write through a leftover link
         try {
-            try (FileOutputStream raw = new FileOutputStream(aside.toFile())) {
+            try (FileOutputStream raw = new FileOutputStream(temporary.toFile())) {
                 CRC32C crc = new CRC32C();
                 DataOutputStream out =
                         new DataOutputStream(
                                 new CheckedOutputStream(
                                         new BufferedOutputStream(raw, 1 << 18), crc));
-                head.writeTo(out);
-                body(head, content, out);
+                header.writeTo(out);
+                body(header, content, out);
                 out.flush();
-                out.writeLong(raw.getChannel().position() + Backup.END_BYTES);
+                out.writeLong(raw.getChannel().position() + BackupHeader.TRAILER_BYTES);
                 out.writeInt((int) crc.getValue());
                 out.flush();
                 raw.getChannel().force(true);
             }
-            BackupReader unused = BackupReader.open(aside);
-            Files.move(aside, file, StandardCopyOption.ATOMIC_MOVE);
+            BackupReader unused = BackupReader.open(temporary);
+            Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException | RuntimeException e) {
-            Files.deleteIfExists(aside);
+            Files.deleteIfExists(temporary);
             throw e;
         }
         Path parent = file.toAbsolutePath().getParent();
@@ -53,9 +52,9 @@ final class BackupWriter {
         }
     }
 
-    private static void body(Backup head, Content content, DataOutputStream out)
+    private static void body(BackupHeader header, ReplicaData content, DataOutputStream out)
             throws IOException {
-        if (head.snapshotBytes() > 0) {
+        if (header.snapshotBytes() > 0) {
             try (InputStream in = content.openSnapshot()) {
                 in.transferTo(out);
             }

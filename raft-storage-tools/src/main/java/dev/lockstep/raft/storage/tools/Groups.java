@@ -11,25 +11,30 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Selects the groups for a command and checks that their replicas are usable.
- */
+/** Selects the groups for a command and checks that their replicas are usable. */
 final class Groups {
     private Groups() {}
 
-    static void check(Directory directory, GroupId group) throws IOException {
-        List<GroupId> all = directory.survey().groups();
+    static void check(DataDirectory directory, GroupId group) throws IOException {
+        List<GroupId> all = directory.summary().groups();
         if (!all.contains(group)) {
-            throw new Refused(
-                    directory.path() + " contains no group '" + group + "'; its groups are " + all + ". Nothing was changed.");
+            throw new RefusedException(
+                    directory.path()
+                            + " contains no group '"
+                            + group
+                            + "'; its groups are "
+                            + all
+                            + ". Nothing was changed.");
         }
     }
 
     /**
      * Returns a group's replica if it is intact.
-     * @throws StorageException if data was lost, so that the recovered replica differs from the stored one
+     *
+     * @throws StorageException if data was lost, so that the recovered replica differs from the
+     *     stored one
      */
-    static RecoveredReplica whole(LogStore store, GroupId group) throws IOException {
+    static RecoveredReplica intact(LogStore store, GroupId group) throws IOException {
         RecoveredReplica replica = store.replica(group);
         Fault loss = loss(replica);
         if (loss != null) {
@@ -38,9 +43,7 @@ final class Groups {
         return replica;
     }
 
-    /**
-     * Returns the fault that describes the replica's data loss, or null if it is intact.
-     */
+    /** Returns the fault that describes the replica's data loss, or null if it is intact. */
     static @Nullable Fault loss(RecoveredReplica replica) {
         Fault loss = replica.damage();
         Fault before = replica.beganAnew();
@@ -51,54 +54,73 @@ final class Groups {
     }
 
     /**
-     * As {@link #whole}, with an error for the operator.
-     * @throws Refused if the group has lost data
+     * As {@link #intact}, with an error for the operator.
+     *
+     * @throws RefusedException if the group has lost data
      */
     static RecoveredReplica unaffected(LogStore store, GroupId group) throws IOException {
         try {
-            return whole(store, group);
+            return intact(store, group);
         } catch (StorageException e) {
             throw affected(group, e);
         }
     }
 
-    static Refused affected(GroupId group, StorageException why) {
-        return new Refused(
-                "the damage in this directory affects group '" + group + "': " + why.getMessage() + " The tool changed nothing. Run 'verify' to list the affected groups," + " or 'cut --at-damage' to create a directory with their remaining " + "data and the other groups unchanged.");
+    static RefusedException affected(GroupId group, StorageException why) {
+        return new RefusedException(
+                "the damage in this directory affects group '"
+                        + group
+                        + "': "
+                        + why.getMessage()
+                        + " The tool changed nothing. Run 'verify' to list the affected groups,"
+                        + " or 'cut --at-damage' to create a directory with their remaining "
+                        + "data and the other groups unchanged.");
     }
 
     /**
-     * Rejects replicas whose directory lacks the full state. A witness stores no commands, and a state machine with its own durable store leaves only recent entries here.
+     * Rejects replicas whose directory lacks the full state. A witness stores no commands, and a
+     * state machine with its own durable store leaves only recent entries here.
      */
     static void checkFull(GroupId group, RecoveredReplica replica) throws IOException {
         if (replica.id().isWitness()) {
-            throw new Refused(
-                    replica.id() + " is a witness of group '" + group + "' and stores no commands or state. Nothing was changed. Use the " + "directory of a full replica, or select other groups with " + "--group.");
+            throw new RefusedException(
+                    replica.id()
+                            + " is a witness of group '"
+                            + group
+                            + "' and stores no commands or state. Nothing was changed. Use the "
+                            + "directory of a full replica, or select other groups with "
+                            + "--group.");
         }
         SnapshotMeta snapshot = replica.snapshot();
-        if (snapshot != null && isStateElsewhere(replica)) {
-            throw new Refused(
-                    "the snapshot at " + snapshot.position() + " of group '" + group + "' holds no state: the state machine of " + replica.id() + " has its own durable store, which only that replica can use, and" + " the log after the snapshot is not enough to rebuild it. Nothing" + " was changed. Back up that store with the application's tools, " + "or select other groups with --group.");
+        if (snapshot != null && hasExternalState(replica)) {
+            throw new RefusedException(
+                    "the snapshot at "
+                            + snapshot.position()
+                            + " of group '"
+                            + group
+                            + "' holds no state: the state machine of "
+                            + replica.id()
+                            + " has its own durable store, which only that replica can use, and"
+                            + " the log after the snapshot is not enough to rebuild it. Nothing"
+                            + " was changed. Back up that store with the application's tools, "
+                            + "or select other groups with --group.");
         }
     }
 
-    /**
-     * Returns whether the state machine has its own durable store.
-     */
-    static boolean isStateElsewhere(RecoveredReplica replica) {
+    /** Returns whether the state machine has its own durable store. */
+    static boolean hasExternalState(RecoveredReplica replica) {
         SnapshotMeta snapshot = replica.snapshot();
         return snapshot != null && snapshot.byReference();
     }
 
-    /**
-     * Returns the named groups, or all groups if none is named.
-     */
-    static List<GroupId> chosen(Directory directory, Collection<GroupId> named) throws IOException {
+    /** Returns the named groups, or all groups if none is named. */
+    static List<GroupId> chosen(DataDirectory directory, Collection<GroupId> named)
+            throws IOException {
         for (GroupId group : named) {
             check(directory, group);
         }
         return named.isEmpty()
-                ? directory.survey().groups()
+                ? directory.summary().groups()
                 : named.stream().distinct().sorted().toList();
     }
 }

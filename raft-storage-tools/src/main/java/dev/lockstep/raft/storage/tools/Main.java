@@ -4,14 +4,14 @@ import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.Charset;
 
-/**
- * The entry point of the {@code lockstep-storage} command.
- */
+/** The entry point of the {@code lockstep-storage} command. */
 public final class Main {
     private Main() {}
 
     /**
-     * Runs a command, then exits the JVM with one of the codes that {@code lockstep-storage help} lists.
+     * Runs a command, then exits the JVM with one of the codes that {@code lockstep-storage help}
+     * lists.
+     *
      * @param arguments the subcommand and its options
      */
     public static void main(String[] arguments) {

@@ -23,9 +23,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory that a command creates. It is written under a temporary name and renamed only after its contents are durable and the source directory is retired. After a crash, a host can therefore start from at most one of the two.
+ * The directory that a command creates. It is written under a temporary name and renamed only after
+ * its contents are durable and the source directory is retired. After a crash, a host can therefore
+ * start from at most one of the two.
  *
- * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled through a subdirectory whose files are then moved up, the identity last.
+ * <p>An existing empty directory may be a mount point, which a rename cannot replace. It is filled
+ * through a subdirectory whose files are then moved up, the identity last.
  */
 final class NewDirectory implements Closeable {
     private static final String UNFINISHED = ".unfinished";
@@ -48,29 +51,38 @@ final class NewDirectory implements Closeable {
         Path target = resolve(path);
         Path unfinished = unfinished(target);
         if (Files.exists(unfinished, LinkOption.NOFOLLOW_LINKS)) {
-            throw new Refused(
-                    unfinished + " was left by an interrupted command. If the source directory contains '" + RETIRED + "', rename that file back to '" + IDENTITY + "'. Then delete the leftover directory and retry. Nothing was changed.");
+            throw new RefusedException(
+                    unfinished
+                            + " was left by an interrupted command. If the source directory contains '"
+                            + RETIRED
+                            + "', rename that file back to '"
+                            + IDENTITY
+                            + "'. Then delete the leftover directory and retry. Nothing was changed.");
         }
         if (Files.exists(target) && !(Files.isDirectory(target) && Directories.isEmpty(target))) {
-            throw new Refused(
-                    path + " exists and is not an empty directory. Nothing was changed. " + "Choose a new or empty directory.");
+            throw new RefusedException(
+                    path
+                            + " exists and is not an empty directory. Nothing was changed. "
+                            + "Choose a new or empty directory.");
         }
         Path parent = target.getParent();
         if (parent == null || !Files.isDirectory(parent)) {
-            throw new Refused("cannot create " + path + ": " + parent + " is not a directory");
+            throw new RefusedException(
+                    "cannot create " + path + ": " + parent + " is not a directory");
         }
     }
 
     /**
      * Starts writing a new directory.
-     * @param living the replicas that keep their incarnations
+     *
+     * @param intactReplicas the replicas that keep their incarnations
      * @param former the {@link StorageInspection#formerGroups} of the source directory
      */
     static NewDirectory at(
             Path path,
             ClusterId cluster,
             NodeId node,
-            Map<GroupId, UUID> living,
+            Map<GroupId, UUID> intactReplicas,
             SortedSet<Long> former)
             throws IOException {
         check(path);
@@ -79,12 +91,10 @@ final class NewDirectory implements Closeable {
         return new NewDirectory(
                 path,
                 unfinished,
-                StorageInspection.moveInto(storage, cluster, node, living, former));
+                StorageInspection.moveInto(storage, cluster, node, intactReplicas, former));
     }
 
-    /**
-     * Starts writing the first directory of a new cluster, which inherits no group history.
-     */
+    /** Starts writing the first directory of a new cluster, which inherits no group history. */
     static NewDirectory ofNewCluster(Path path, ClusterId cluster, NodeId node) throws IOException {
         return at(path, cluster, node, Map.of(), new TreeSet<>());
     }
@@ -95,34 +105,31 @@ final class NewDirectory implements Closeable {
 
     /**
      * Syncs the directory, retires the source and moves the directory into place.
+     *
      * @param left the directory to retire, or null if there is none
      * @param audit the record to append to both directories
      */
-    void finish(@Nullable Path left, Audit audit) throws IOException {
+    void finish(@Nullable Path left, AuditRecord audit) throws IOException {
         store.close();
-        settle(unfinished, audit);
+        sync(unfinished, audit);
         if (left != null) {
             retire(left, audit);
         }
         publish(unfinished, path);
     }
 
-    /**
-     * Appends the audit record and syncs the temporary directory and its parent.
-     */
-    static void settle(Path unfinished, Audit audit) throws IOException {
+    /** Appends the audit record and syncs the temporary directory and its parent. */
+    static void sync(Path unfinished, AuditRecord audit) throws IOException {
         audit.appendTo(unfinished);
         Directories.sync(unfinished);
         syncParentOf(unfinished);
     }
 
-    /**
-     * Moves the temporary directory into place. The source must be retired first.
-     */
+    /** Moves the temporary directory into place. The source must be retired first. */
     static void publish(Path unfinished, Path path) throws IOException {
         Path target = resolve(path);
         if (target.equals(unfinished.getParent())) {
-            Closeable lock = Directory.leaving(target);
+            Closeable lock = DataDirectory.exclusive(target);
             try (lock) {
                 moveUp(unfinished, target);
             }
@@ -134,7 +141,7 @@ final class NewDirectory implements Closeable {
 
     private static void moveUp(Path unfinished, Path target) throws IOException {
         if (Files.exists(target.resolve(IDENTITY))) {
-            throw new Refused(
+            throw new RefusedException(
                     "a host was started in "
                             + target
                             + " while this command ran. Its files were not changed. The complete"
@@ -161,10 +168,8 @@ final class NewDirectory implements Closeable {
         Directories.sync(target);
     }
 
-    /**
-     * Prevents hosts from starting from a directory, without deleting its files.
-     */
-    static void retire(Path left, Audit audit) throws IOException {
+    /** Prevents hosts from starting from a directory, without deleting its files. */
+    static void retire(Path left, AuditRecord audit) throws IOException {
         audit.appendTo(left);
         Files.move(left.resolve(IDENTITY), left.resolve(RETIRED), StandardCopyOption.ATOMIC_MOVE);
         Directories.sync(left);
@@ -186,11 +191,11 @@ final class NewDirectory implements Closeable {
                 : target.resolveSibling(target.getFileName() + UNFINISHED);
     }
 
-    private static Path resolve(Path path) throws Refused {
+    private static Path resolve(Path path) throws RefusedException {
         try {
             return Directories.resolve(path);
         } catch (IOException e) {
-            throw new Refused("cannot use " + path + ": " + e.getMessage());
+            throw new RefusedException("cannot use " + path + ": " + e.getMessage());
         }
     }
 

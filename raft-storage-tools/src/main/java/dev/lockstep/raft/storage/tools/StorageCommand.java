@@ -21,14 +21,14 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * Defines the command line, with one method per subcommand.
- */
+/** Defines the command line, with one method per subcommand. */
 @Command(
         name = "lockstep-storage",
         description = {
-            "Inspects, backs up and repairs the data directory of a stopped host. A " + "directory that is in use is refused.",
-            "cut, rescue, restore and recover explain the consequences, ask for " + "confirmation and write a new directory.",
+            "Inspects, backs up and repairs the data directory of a stopped host. A "
+                    + "directory that is in use is refused.",
+            "cut, rescue, restore and recover explain the consequences, ask for "
+                    + "confirmation and write a new directory.",
             "allow-founding also asks, and is the only command that updates a log in place."
         },
         synopsisSubcommandLabel = "COMMAND",
@@ -75,17 +75,18 @@ final class StorageCommand {
 
     @Command(description = "Prints the host's identity and the state of each group.")
     int inspect(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
-        try (Directory opened = Directory.reading(directory)) {
-            return new Inspect(opened, terminal()).run() ? DONE : DAMAGED;
+        try (DataDirectory opened = DataDirectory.shared(directory)) {
+            return new InspectCommand(opened, terminal()).run() ? DONE : DAMAGED;
         }
     }
 
     @Command(
             description =
-                    "Checks every block, batch, record and snapshot, and reports the " + "effect of any corruption.")
+                    "Checks every block, batch, record and snapshot, and reports the "
+                            + "effect of any corruption.")
     int verify(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
-        try (Directory opened = Directory.reading(directory)) {
-            return new Verify(opened, terminal()).run() ? DONE : DAMAGED;
+        try (DataDirectory opened = DataDirectory.shared(directory)) {
+            return new VerifyCommand(opened, terminal()).run() ? DONE : DAMAGED;
         }
     }
 
@@ -93,32 +94,43 @@ final class StorageCommand {
             description = "Prints the records of a group, in the order in which they were written.")
     int dump(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "The group to print.")
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            required = true,
+                            description = "The group to print.")
                     GroupId group,
             @Option(
                             names = "--from",
                             paramLabel = "INDEX",
                             defaultValue = "0",
-                            description = "The first index to print. If above 0, only entries are printed.")
+                            description =
+                                    "The first index to print. If above 0, only entries are printed.")
                     long from,
             @Option(names = "--to", paramLabel = "INDEX", description = "The last index to print.")
                     @Nullable Long to,
-            @Option(names = "--payload", description = "Also print payloads, in hexadecimal.") boolean payload)
+            @Option(names = "--payload", description = "Also print payloads, in hexadecimal.")
+                    boolean payload)
             throws IOException {
-        try (Directory opened = Directory.reading(directory)) {
+        try (DataDirectory opened = DataDirectory.shared(directory)) {
             Groups.check(opened, group);
             long until = to == null ? Long.MAX_VALUE : to;
-            Dump dump = new Dump(terminal(), group, from, until, payload);
+            DumpCommand dump = new DumpCommand(terminal(), group, from, until, payload);
             return dump.run(opened) ? DONE : DAMAGED;
         }
     }
 
     @Command(
             description =
-                    "Backs up a group's latest snapshot and the log after it to one " + "checksummed file.")
+                    "Backs up a group's latest snapshot and the log after it to one "
+                            + "checksummed file.")
     int export(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--group", paramLabel = "GROUP", required = true, description = "The group to back up.")
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            required = true,
+                            description = "The group to back up.")
                     GroupId group,
             @Option(
                             names = "--to",
@@ -127,15 +139,16 @@ final class StorageCommand {
                             description = "The backup file to create.")
                     Path to)
             throws IOException {
-        try (Directory opened = Directory.reading(directory)) {
-            new Export(opened, terminal()).run(group, to);
+        try (DataDirectory opened = DataDirectory.shared(directory)) {
+            new ExportCommand(opened, terminal()).run(group, to);
             return DONE;
         }
     }
 
     @Command(
             description = {
-                "Copies a directory, truncating one group's log after an index, or " + "each damaged group's log at the damage.",
+                "Copies a directory, truncating one group's log after an index, or "
+                        + "each damaged group's log at the damage.",
                 "A truncated replica gets a new incarnation and must rejoin before it can vote."
             })
     int cut(
@@ -148,7 +161,10 @@ final class StorageCommand {
                     Path into,
             @Option(names = "--group", paramLabel = "GROUP", description = "The group to truncate.")
                     @Nullable GroupId group,
-            @Option(names = "--after", paramLabel = "INDEX", description = "The last index to keep.")
+            @Option(
+                            names = "--after",
+                            paramLabel = "INDEX",
+                            description = "The last index to keep.")
                     @Nullable Long after,
             @Option(
                             names = "--at-damage",
@@ -162,10 +178,10 @@ final class StorageCommand {
                     spec().subcommands().get("cut"),
                     "specify either --at-damage, or both --group and --after");
         }
-        try (Directory opened = Directory.leaving(directory)) {
-            Cut cut = new Cut(opened, terminal(), into);
+        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            CutCommand cut = new CutCommand(opened, terminal(), into);
             if (group != null && after != null) {
-                cut.behind(group, after, yes);
+                cut.afterIndex(group, after, yes);
             } else {
                 cut.atDamage(yes);
             }
@@ -176,7 +192,8 @@ final class StorageCommand {
     @Command(
             description = {
                 "Creates the first host of a new cluster from backups, one per group.",
-                "The host is the only voter. Terms and indexes are raised above those" + " of the old cluster."
+                "The host is the only voter. Terms and indexes are raised above those"
+                        + " of the old cluster."
             })
     int restore(
             @Parameters(paramLabel = "BACKUP", arity = "1..*") List<Path> backups,
@@ -202,25 +219,30 @@ final class StorageCommand {
                             names = "--index-floor",
                             paramLabel = "N",
                             description =
-                                    "The offset added to indexes. Default: derived from" + " the clock to exceed earlier restores, or 1000000 " + "for a backup without a snapshot.")
+                                    "The offset added to indexes. Default: derived from"
+                                            + " the clock to exceed earlier restores, or 1000000 "
+                                            + "for a backup without a snapshot.")
                     @Nullable Long indexFloor,
             @Option(
                             names = "--term-floor",
                             paramLabel = "N",
                             description =
-                                    "The offset added to terms. Default: derived from " + "the clock to exceed earlier restores.")
+                                    "The offset added to terms. Default: derived from "
+                                            + "the clock to exceed earlier restores.")
                     @Nullable Long termFloor,
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         checkFloor("restore", indexFloor);
         checkFloor("restore", termFloor);
-        new Restore(terminal(), backups, into).run(cluster, node, indexFloor, termFloor, yes);
+        new RestoreCommand(terminal(), backups, into)
+                .run(cluster, node, indexFloor, termFloor, yes);
         return DONE;
     }
 
     @Command(
             description = {
-                "Creates a new cluster from one surviving replica after a permanent " + "loss of quorum.",
+                "Creates a new cluster from one surviving replica after a permanent "
+                        + "loss of quorum.",
                 "Entries committed without this replica are lost."
             })
     int recover(
@@ -246,13 +268,14 @@ final class StorageCommand {
                             names = "--term-floor",
                             paramLabel = "N",
                             description =
-                                    "The offset added to the term. Default: derived " + "from the clock to exceed earlier restores.")
+                                    "The offset added to the term. Default: derived "
+                                            + "from the clock to exceed earlier restores.")
                     @Nullable Long termFloor,
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         checkFloor("recover", termFloor);
-        try (Directory opened = Directory.leaving(directory)) {
-            new Recover(opened, terminal(), into)
+        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            new RecoverCommand(opened, terminal(), into)
                     .run(cluster, groups == null ? List.of() : groups, termFloor, yes);
             return DONE;
         }
@@ -273,8 +296,8 @@ final class StorageCommand {
                     Path into,
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
-        try (Directory opened = Directory.rescuing(directory, terminal())) {
-            new Rescue(terminal(), into).run(opened, yes);
+        try (DataDirectory opened = DataDirectory.forRescue(directory, terminal())) {
+            new RescueCommand(terminal(), into).run(opened, yes);
             return DONE;
         }
     }
@@ -282,14 +305,15 @@ final class StorageCommand {
     @Command(
             name = "allow-founding",
             description = {
-                "Lets a host bootstrap new groups again after corruption destroyed " + "its list of groups.",
+                "Lets a host bootstrap new groups again after corruption destroyed "
+                        + "its list of groups.",
                 "Until then, the host treats every unknown group as one whose state was lost."
             })
     int allowFounding(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
-        new AllowFounding(directory, terminal()).run(yes);
+        new AllowFoundingCommand(directory, terminal()).run(yes);
         return DONE;
     }
 

@@ -6,9 +6,7 @@ import java.io.PrintWriter;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prints command output and asks the operator for confirmation.
- */
+/** Prints command output and asks the operator for confirmation. */
 final class Terminal {
     private final BufferedReader in;
     private final PrintWriter out;
@@ -18,17 +16,18 @@ final class Terminal {
         this.out = out;
     }
 
-    void say(String format, @Nullable Object... values) {
+    void print(String format, @Nullable Object... values) {
         out.printf(Locale.ROOT, format + "%n", values);
         out.flush();
     }
 
     /**
      * Asks for confirmation.
+     *
      * @param yes whether {@code --yes} was given, which skips the prompt
-     * @throws Refused if the operator does not confirm
+     * @throws RefusedException if the operator does not confirm
      */
-    void ask(boolean yes) throws IOException {
+    void confirm(boolean yes) throws IOException {
         if (yes) {
             return;
         }
@@ -36,7 +35,7 @@ final class Terminal {
         out.flush();
         String answer = in.readLine();
         if (answer == null || !answer.strip().equals("yes")) {
-            throw new Refused("not confirmed; nothing was changed");
+            throw new RefusedException("not confirmed; nothing was changed");
         }
     }
 }

@@ -80,8 +80,7 @@ class CutTest {
     /** Else it could found a second one while members of the first live elsewhere. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void removedGroupIsNotBootstrappedAfterACut(boolean openedAgain)
-            throws Exception {
+    void removedGroupIsNotBootstrappedAfterACut(boolean openedAgain) throws Exception {
         GroupId removed = GroupId.of("other");
         ClusterId name = new ClusterId("old");
         NodeId node = NodeId.of("n1");

@@ -148,7 +148,8 @@ class DamagedTest {
 
         Result done = Tool.answering("yes\n", "allow-founding", at("n1"));
         assertThat(done.exit()).as(done.toString()).isEqualTo(0);
-        assertThat(Files.readString(at("n1").resolve("audit"))).contains("allowed bootstrapping of new groups");
+        assertThat(Files.readString(at("n1").resolve("audit")))
+                .contains("allowed bootstrapping of new groups");
         try (LogStore store = started()) {
             assertThat(store.replica(fresh).beganAnew()).isNull();
             assertThat(store.replica(GroupId.of("later")).beganAnew()).isNull();
@@ -366,9 +367,10 @@ class DamagedTest {
     }
 
     /** Reads the files as they are, but for one place, as a disk does that loses a sector. */
-    private static Rescue.Source without(Path file, String name, long at) throws IOException {
+    private static RescueCommand.Source without(Path file, String name, long at)
+            throws IOException {
         FileChannel channel = FileChannel.open(file);
-        return new Rescue.Source() {
+        return new RescueCommand.Source() {
             @Override
             public int read(ByteBuffer into, long position) throws IOException {
                 boolean touches = position <= at && at < position + into.remaining();
@@ -406,8 +408,8 @@ class DamagedTest {
         StringWriter said = new StringWriter();
         Terminal terminal =
                 new Terminal(new BufferedReader(new StringReader("")), new PrintWriter(said, true));
-        try (Directory directory = Directory.leaving(at("n1"))) {
-            new Rescue(
+        try (DataDirectory directory = DataDirectory.exclusive(at("n1"))) {
+            new RescueCommand(
                             terminal,
                             at("new"),
                             file -> {
@@ -449,8 +451,8 @@ class DamagedTest {
         Terminal terminal =
                 new Terminal(new BufferedReader(new StringReader("")), new PrintWriter(said, true));
 
-        try (Directory directory = Directory.leaving(at("n1"))) {
-            new Rescue(terminal, at("new"), file -> without(file, segment, lost))
+        try (DataDirectory directory = DataDirectory.exclusive(at("n1"))) {
+            new RescueCommand(terminal, at("new"), file -> without(file, segment, lost))
                     .run(directory, true);
         }
 

@@ -60,8 +60,8 @@ class GoldenBackupTest {
         return file.toByteArray();
     }
 
-    private static Backup head() throws IOException {
-        return new Backup(
+    private static BackupHeader header() throws IOException {
+        return new BackupHeader(
                 1_700_000_000_100L,
                 new ClusterId("demo"),
                 NodeId.of("n1"),
@@ -74,7 +74,7 @@ class GoldenBackupTest {
                 ENTRIES.size());
     }
 
-    private static final class Kept implements Content {
+    private static final class Kept implements ReplicaData {
         @Override
         public @Nullable SnapshotMeta snapshot() {
             return SNAPSHOT;
@@ -86,8 +86,8 @@ class GoldenBackupTest {
         }
 
         @Override
-        public void entries(Taker taker) throws IOException {
-            taker.take(ENTRIES);
+        public void entries(EntryConsumer taker) throws IOException {
+            taker.accept(ENTRIES);
         }
     }
 
@@ -100,7 +100,7 @@ class GoldenBackupTest {
     @Test
     void backupMatchesTheGoldenFile() throws IOException {
         Path file = directory.resolve("backup");
-        BackupWriter.write(file, head(), new Kept());
+        BackupWriter.write(file, header(), new Kept());
         String hex =
                 HexFormat.of()
                         .formatHex(Files.readAllBytes(file))
@@ -122,7 +122,7 @@ class GoldenBackupTest {
         Path file = directory.resolve("old");
         Files.write(file, HexFormat.of().parseHex(golden().replace("\n", "")));
         BackupReader reader = BackupReader.open(file);
-        assertThat(reader.head()).isEqualTo(head());
+        assertThat(reader.header()).isEqualTo(header());
         assertThat(reader.snapshot()).isEqualTo(SNAPSHOT);
         try (InputStream in = reader.openSnapshot()) {
             assertThat(in.readAllBytes()).isEqualTo(snapshot());

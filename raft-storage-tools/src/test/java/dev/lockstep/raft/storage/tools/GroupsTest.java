@@ -37,7 +37,7 @@ class GroupsTest {
         GroupId group = GroupId.of("g");
         assertThatCode(() -> Groups.checkFull(group, replica(false))).doesNotThrowAnyException();
         assertThatThrownBy(() -> Groups.checkFull(group, replica(true)))
-                .isInstanceOf(Refused.class)
+                .isInstanceOf(RefusedException.class)
                 .hasMessageContaining("holds no state")
                 .hasMessageContaining("Nothing was changed");
     }

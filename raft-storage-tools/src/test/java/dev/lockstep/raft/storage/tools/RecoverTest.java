@@ -82,7 +82,8 @@ class RecoverTest {
             assertThat(anew.sum("n1")).isEqualTo(55);
             LogPosition next = anew.add("n1", 1);
             assertThat(next.index()).isGreaterThan(newest.index());
-            assertThat(next.term()).isGreaterThan(newest.term() + Floor.LEAST_TERM);
+            assertThat(next.term())
+                    .isGreaterThan(newest.term() + PositionFloor.FALLBACK_TERM_OFFSET);
             anew.start("n2", at("n2-empty"));
             anew.change("n1", MembershipChange.builder().addVoter("n2").build());
             anew.awaitVoter("n1", "n2");

@@ -39,20 +39,20 @@ class RescueTest {
                 .close();
     }
 
-    private void rescue(Rescue.Opener opener) throws IOException {
+    private void rescue(RescueCommand.Opener opener) throws IOException {
         Terminal terminal =
                 new Terminal(
                         new BufferedReader(new StringReader("")),
                         new PrintWriter(new StringWriter()));
-        try (Directory directory = Directory.leaving(old)) {
-            new Rescue(terminal, copy, opener).run(directory, true);
+        try (DataDirectory directory = DataDirectory.exclusive(old)) {
+            new RescueCommand(terminal, copy, opener).run(directory, true);
         }
     }
 
     /** A file of the old directory that is all there. */
-    private static Rescue.Source whole(Path file) throws IOException {
+    private static RescueCommand.Source whole(Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        return new Rescue.Source() {
+        return new RescueCommand.Source() {
             @Override
             public int read(ByteBuffer into, long position) {
                 int count = Math.min(into.remaining(), bytes.limit() - (int) position);
@@ -67,7 +67,7 @@ class RescueTest {
 
     @Test
     void sourceIsRetiredOnlyAfterTheCopyIsDurable() throws IOException {
-        Path inTheWay = root.resolve("copy.unfinished").resolve(Audit.FILE);
+        Path inTheWay = root.resolve("copy.unfinished").resolve(AuditRecord.FILE);
         assertThatThrownBy(
                         () ->
                                 rescue(
@@ -81,24 +81,23 @@ class RescueTest {
     }
 
     @Test
-    void unreadableIdentityAbortsWithoutRetiringTheSource()
-            throws IOException {
+    void unreadableIdentityAbortsWithoutRetiringTheSource() throws IOException {
         assertThatThrownBy(
                         () ->
                                 rescue(
                                         file -> {
-                                            Rescue.Source whole = whole(file);
+                                            RescueCommand.Source whole = whole(file);
                                             return NewDirectory.isIdentity(file)
                                                     ? new Unread(whole)
                                                     : whole;
                                         }))
-                .isInstanceOf(Refused.class)
+                .isInstanceOf(RefusedException.class)
                 .hasMessageContaining("identity");
         start(old);
         assertThat(copy).doesNotExist();
     }
 
-    private record Unread(Rescue.Source file) implements Rescue.Source {
+    private record Unread(RescueCommand.Source file) implements RescueCommand.Source {
         @Override
         public int read(ByteBuffer into, long position) throws IOException {
             throw new IOException("Input/output error");

@@ -86,8 +86,10 @@ class RestoreTest {
             anew.start("n1", at("new"));
             assertThat(anew.sum("n1")).isEqualTo(backedUp);
             LogPosition token = anew.add("n1", 1);
-            assertThat(token.index()).isGreaterThan(newest.index() + Floor.LEAST_INDEX / 2);
-            assertThat(token.term()).isGreaterThan(newest.term() + Floor.LEAST_TERM / 2);
+            assertThat(token.index())
+                    .isGreaterThan(newest.index() + PositionFloor.FALLBACK_INDEX_OFFSET / 2);
+            assertThat(token.term())
+                    .isGreaterThan(newest.term() + PositionFloor.FALLBACK_TERM_OFFSET / 2);
             anew.start("n2", at("n2-empty")).start("n3", at("n3-empty"));
             anew.change("n1", MembershipChange.builder().addVoter("n2").build());
             anew.awaitVoter("n1", "n2");

@@ -4,24 +4,23 @@ import java.io.IOException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The time limit of a retry loop.
- */
+/** The time limit of a retry loop. */
 final class Deadline {
-    private final Duration patience;
+    private final Duration timeout;
     private final long endNanos;
 
-    private Deadline(Duration patience) {
-        this.patience = patience;
-        this.endNanos = System.nanoTime() + patience.toNanos();
+    private Deadline(Duration timeout) {
+        this.timeout = timeout;
+        this.endNanos = System.nanoTime() + timeout.toNanos();
     }
 
-    static Deadline in(Duration patience) {
-        return new Deadline(patience);
+    static Deadline in(Duration timeout) {
+        return new Deadline(timeout);
     }
 
     /**
      * Checks the deadline.
+     *
      * @param missing describes the unmet condition
      * @throws IOException if the deadline has passed
      */
@@ -29,7 +28,7 @@ final class Deadline {
         if (System.nanoTime() - endNanos >= 0) {
             String detail = cause == null ? "" : " (" + cause.getMessage() + ")";
             throw new IOException(
-                    "timed out after " + patience.toSeconds() + " s: " + missing + detail, cause);
+                    "timed out after " + timeout.toSeconds() + " s: " + missing + detail, cause);
         }
     }
 }

@@ -16,7 +16,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Starts three servers, then prints how to connect to them or runs a failover check. The servers stop when this process exits.
+ * Starts three servers, then prints how to connect to them or runs a failover check. The servers
+ * stop when this process exits.
  */
 @Command(
         name = "demo",
@@ -24,11 +25,13 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         version = "demo")
 public final class Demo implements Callable<Integer> {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     @Option(
             names = "--check",
-            description = "Write and read keys, kill the leader and compare the replicas. Prints " + "one result line and exits with 0 or 1.")
+            description =
+                    "Write and read keys, kill the leader and compare the replicas. Prints "
+                            + "one result line and exits with 0 or 1.")
     private boolean check;
 
     @Option(
@@ -48,7 +51,7 @@ public final class Demo implements Callable<Integer> {
                 given == null
                         ? Files.createTempDirectory("lockstep-demo-")
                         : Files.createDirectories(Directories.resolve(given));
-        DemoCluster cluster = new DemoCluster(directory, Demo::tell);
+        DemoCluster cluster = new DemoCluster(directory, Demo::log);
         Thread cleanUp =
                 new Thread(
                         () -> {
@@ -63,49 +66,50 @@ public final class Demo implements Callable<Integer> {
                 cluster.start(node);
             }
             for (int node = 0; node < DemoCluster.NODES; node++) {
-                cluster.awaitNode(node, Deadline.in(PATIENCE));
+                cluster.awaitNode(node, Deadline.in(TIMEOUT));
             }
             if (check) {
-                say(new DemoCheck(cluster, Demo::tell).run());
+                print(new DemoCheck(cluster, Demo::log).run());
                 return CommandLine.ExitCode.OK;
             }
-            invite(cluster, directory);
+            printInstructions(cluster, directory);
             Thread.currentThread().join(); // until Ctrl-C
             return CommandLine.ExitCode.OK;
         } catch (IOException e) {
-            say("FAILED: " + e.getMessage());
+            print("FAILED: " + e.getMessage());
             return CommandLine.ExitCode.SOFTWARE;
         }
     }
 
-    private static void invite(DemoCluster cluster, Path directory)
+    private static void printInstructions(DemoCluster cluster, Path directory)
             throws IOException, InterruptedException {
-        int leader = cluster.awaitLeader(List.of(0, 1, 2), Deadline.in(PATIENCE));
-        say("");
-        say("Three nodes are running. Connect to any of them:");
-        say("");
+        int leader = cluster.awaitLeader(List.of(0, 1, 2), Deadline.in(TIMEOUT));
+        print("");
+        print("Three nodes are running. Connect to any of them:");
+        print("");
         for (int node = 0; node < DemoCluster.NODES; node++) {
             ServerProcess process = cluster.process(node);
             String part = node == leader ? "leader" : "follower";
             long pid = process == null ? 0 : process.pid();
-            say(
+            print(
                     String.format(
                             "    redis-cli -p %d    # %s, %s, process %d",
                             cluster.redisPort(node), DemoCluster.name(node), part, pid));
         }
-        say("");
-        say(
-                "Try SET greeting hello on one and GET greeting on another, then kill" + " -9 the leader and repeat.");
-        say("Data is in " + directory + ". Role changes are logged below. Press Ctrl-C to stop.");
-        say("");
+        print("");
+        print(
+                "Try SET greeting hello on one and GET greeting on another, then kill"
+                        + " -9 the leader and repeat.");
+        print("Data is in " + directory + ". Role changes are logged below. Press Ctrl-C to stop.");
+        print("");
     }
 
-    private static void say(String line) {
+    private static void print(String line) {
         System.out.println(line);
         System.out.flush();
     }
 
-    private static void tell(String line) {
+    private static void log(String line) {
         System.err.println(line);
     }
 
@@ -113,7 +117,7 @@ public final class Demo implements Callable<Integer> {
         try (Stream<Path> all = Files.walk(directory)) {
             all.sorted(Comparator.reverseOrder()).forEach(Demo::deleteOne);
         } catch (IOException | UncheckedIOException e) {
-            tell("cannot delete " + directory + ": " + e.getMessage());
+            log("cannot delete " + directory + ": " + e.getMessage());
         }
     }
 

@@ -12,14 +12,16 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 
 /**
- * Writes and reads through every node, kills the leader, continues on the survivors, restarts the old leader and compares the replicas.
+ * Writes and reads through every node, kills the leader, continues on the survivors, restarts the
+ * old leader and compares the replicas.
  *
- * <p>Each key is only ever assigned one value. A write with an unknown outcome is therefore safe to retry, and reading any other value indicates a bug.
+ * <p>Each key is only ever assigned one value. A write with an unknown outcome is therefore safe to
+ * retry, and reading any other value indicates a bug.
  */
 final class DemoCheck {
     private static final int KEYS = 1000;
     private static final int PIPELINE = 100;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final long PAUSE_MILLIS = 50;
 
     private final DemoCluster cluster;
@@ -33,12 +35,13 @@ final class DemoCheck {
 
     /**
      * Runs the check and returns a one-line summary.
+     *
      * @throws IOException if the check fails
      */
     String run() throws IOException, InterruptedException {
         long begin = System.nanoTime();
         List<Integer> all = List.of(0, 1, 2);
-        int leader = cluster.awaitLeader(all, Deadline.in(PATIENCE));
+        int leader = cluster.awaitLeader(all, Deadline.in(TIMEOUT));
         progress.accept("leader is " + DemoCluster.name(leader));
         writeThrough("before", all);
         readThrough(all);
@@ -52,12 +55,12 @@ final class DemoCheck {
         List<Integer> survivors = all.stream().filter(node -> node != leader).toList();
         writeThrough("after", survivors);
         readThrough(survivors);
-        int next = cluster.awaitLeader(survivors, Deadline.in(PATIENCE));
+        int next = cluster.awaitLeader(survivors, Deadline.in(TIMEOUT));
         progress.accept(
                 "leader is " + DemoCluster.name(next) + "; restarting " + DemoCluster.name(leader));
 
         cluster.start(leader);
-        cluster.awaitNode(leader, Deadline.in(PATIENCE));
+        cluster.awaitNode(leader, Deadline.in(TIMEOUT));
         readThrough(all);
         String equal = awaitEqualReplicas(all);
         return String.format(
@@ -102,34 +105,39 @@ final class DemoCheck {
         }
     }
 
-    private interface Judge {
-        void judge(String[] command, Reply reply) throws IOException;
+    private interface ReplyCheck {
+        void check(String[] command, Reply reply) throws IOException;
     }
 
     private static void require(boolean holds, int node, String[] command, Reply reply)
             throws IOException {
         if (!holds) {
-            throw new WrongAnswer(
-                    DemoCluster.name(node) + " replied " + Replies.text(reply) + " to " + String.join(" ", command));
+            throw new WrongReplyException(
+                    DemoCluster.name(node)
+                            + " replied "
+                            + Replies.text(reply)
+                            + " to "
+                            + String.join(" ", command));
         }
     }
 
-    private void send(int node, List<String[]> commands, Judge judge)
+    private void send(int node, List<String[]> commands, ReplyCheck check)
             throws IOException, InterruptedException {
         for (int from = 0; from < commands.size(); from += PIPELINE) {
             List<String[]> some =
                     commands.subList(from, Math.min(from + PIPELINE, commands.size()));
-            Deadline deadline = Deadline.in(PATIENCE);
-            while (!sendOnce(node, some, judge, deadline)) {
+            Deadline deadline = Deadline.in(TIMEOUT);
+            while (!sendOnce(node, some, check, deadline)) {
                 Thread.sleep(PAUSE_MILLIS);
             }
         }
     }
 
     /**
-     * Returns false if the commands must be retried after a transient error, such as a missing leader.
+     * Returns false if the commands must be retried after a transient error, such as a missing
+     * leader.
      */
-    private boolean sendOnce(int node, List<String[]> commands, Judge judge, Deadline deadline)
+    private boolean sendOnce(int node, List<String[]> commands, ReplyCheck check, Deadline deadline)
             throws IOException {
         try (RespClient client = cluster.connect(node)) {
             for (String[] command : commands) {
@@ -137,15 +145,15 @@ final class DemoCheck {
             }
             for (String[] command : commands) {
                 Reply reply = client.receive();
-                if (isPassing(reply)) {
+                if (isTransient(reply)) {
                     deadline.check(
                             DemoCluster.name(node) + " still replies " + Replies.text(reply), null);
                     return false;
                 }
-                judge.judge(command, reply);
+                check.check(command, reply);
             }
             return true;
-        } catch (WrongAnswer wrong) {
+        } catch (WrongReplyException wrong) {
             throw wrong;
         } catch (IOException e) {
             deadline.check(DemoCluster.name(node) + " is not responding", e);
@@ -153,7 +161,7 @@ final class DemoCheck {
         }
     }
 
-    private static boolean isPassing(Reply reply) {
+    private static boolean isTransient(Reply reply) {
         return reply instanceof Reply.Failure failure
                 && Set.of("CLUSTERDOWN", "OUTCOMEUNKNOWN", "DISKFULL", "OVERLOADED", "TRYAGAIN")
                         .contains(failure.text().replaceFirst(" .*", ""));
@@ -161,7 +169,7 @@ final class DemoCheck {
 
     private String awaitEqualReplicas(List<Integer> nodes)
             throws IOException, InterruptedException {
-        Deadline deadline = Deadline.in(PATIENCE);
+        Deadline deadline = Deadline.in(TIMEOUT);
         while (true) {
             Set<String> states = new TreeSet<>();
             for (int node : nodes) {
@@ -192,16 +200,18 @@ final class DemoCheck {
     private static String field(Reply digest, String name) throws IOException {
         return Replies.field(digest, name)
                 .map(Replies::text)
-                .orElseThrow(() -> new IOException("unexpected reply to RAFT.DIGEST: " + Replies.text(digest)));
+                .orElseThrow(
+                        () ->
+                                new IOException(
+                                        "unexpected reply to RAFT.DIGEST: "
+                                                + Replies.text(digest)));
     }
 
-    /**
-     * An incorrect reply, which fails the check without a retry.
-     */
-    private static final class WrongAnswer extends IOException {
+    /** An incorrect reply, which fails the check without a retry. */
+    private static final class WrongReplyException extends IOException {
         private static final long serialVersionUID = 1;
 
-        WrongAnswer(String message) {
+        WrongReplyException(String message) {
             super(message);
         }
     }

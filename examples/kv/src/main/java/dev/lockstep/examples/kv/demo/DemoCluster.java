@@ -9,9 +9,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Three server processes on free loopback ports.
- */
+/** Three server processes on free loopback ports. */
 final class DemoCluster implements AutoCloseable {
     static final int NODES = 3;
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
@@ -76,9 +74,7 @@ final class DemoCluster implements AutoCloseable {
         return RespClient.connect(redisPort(node), TIMEOUT);
     }
 
-    /**
-     * Waits until the node responds to PING.
-     */
+    /** Waits until the node responds to PING. */
     void awaitNode(int node, Deadline deadline) throws IOException, InterruptedException {
         while (true) {
             try (RespClient client = connect(node)) {
@@ -87,8 +83,7 @@ final class DemoCluster implements AutoCloseable {
             } catch (IOException e) {
                 ServerProcess process = process(node);
                 if (process == null || !process.isAlive()) {
-                    throw new IOException(
-                            name(node) + " has exited; see its log above", e);
+                    throw new IOException(name(node) + " has exited; see its log above", e);
                 }
                 deadline.check(name(node) + " is not responding", e);
                 Thread.sleep(PAUSE_MILLIS);
@@ -96,9 +91,7 @@ final class DemoCluster implements AutoCloseable {
         }
     }
 
-    /**
-     * Waits until the given nodes agree on a leader among them, and returns it.
-     */
+    /** Waits until the given nodes agree on a leader among them, and returns it. */
     int awaitLeader(List<Integer> nodes, Deadline deadline)
             throws IOException, InterruptedException {
         while (true) {
@@ -126,9 +119,7 @@ final class DemoCluster implements AutoCloseable {
         }
     }
 
-    /**
-     * Stops all servers in parallel.
-     */
+    /** Stops all servers in parallel. */
     @Override
     public synchronized void close() {
         closed = true;

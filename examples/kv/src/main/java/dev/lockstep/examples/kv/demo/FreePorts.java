@@ -8,12 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/**
- * Finds unused loopback ports.
- */
+/** Finds unused loopback ports. */
 public final class FreePorts {
     /**
-     * The range stays below the ephemeral ports (from 32768 or 49152), which the operating system can assign to any socket.
+     * The range stays below the ephemeral ports (from 32768 or 49152), which the operating system
+     * can assign to any socket.
      */
     private static final int FIRST = 20_000;
 
@@ -22,9 +21,7 @@ public final class FreePorts {
 
     private FreePorts() {}
 
-    /**
-     * Returns distinct free ports. Another process may still bind one before the caller does.
-     */
+    /** Returns distinct free ports. Another process may still bind one before the caller does. */
     public static List<Integer> find(int count) throws IOException {
         List<ServerSocket> held = new ArrayList<>();
         try {

@@ -17,9 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A minimal blocking client for the Redis protocol. Not thread-safe.
- */
+/** A minimal blocking client for the Redis protocol. Not thread-safe. */
 public final class RespClient implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
@@ -33,6 +31,7 @@ public final class RespClient implements AutoCloseable {
 
     /**
      * Connects to a loopback port.
+     *
      * @param timeout the connect and read timeout
      */
     public static RespClient connect(int port, Duration timeout) throws IOException {
@@ -56,9 +55,7 @@ public final class RespClient implements AutoCloseable {
         return receive();
     }
 
-    /**
-     * Buffers a command. It is sent no later than the next {@link #flush} or {@link #receive}.
-     */
+    /** Buffers a command. It is sent no later than the next {@link #flush} or {@link #receive}. */
     public void send(String... words) throws IOException {
         writeLine("*" + words.length);
         for (String word : words) {
@@ -69,22 +66,19 @@ public final class RespClient implements AutoCloseable {
         }
     }
 
-    /**
-     * Buffers text without protocol framing.
-     */
+    /** Buffers text without protocol framing. */
     public void sendRaw(String bytes) throws IOException {
         out.write(bytes.getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * Sends all buffered output.
-     */
+    /** Sends all buffered output. */
     public void flush() throws IOException {
         out.flush();
     }
 
     /**
      * Waits for the next reply.
+     *
      * @throws EOFException if the server has closed the connection
      */
     public Reply receive() throws IOException {
@@ -98,7 +92,7 @@ public final class RespClient implements AutoCloseable {
         return switch (kind) {
             case '+' -> new Reply.Status(line);
             case '-' -> new Reply.Failure(line);
-            case ':' -> new Reply.Whole(Long.parseLong(line));
+            case ':' -> new Reply.Int(Long.parseLong(line));
             case '$' -> readBulk(Integer.parseInt(line));
             case '*' -> readMany(Integer.parseInt(line));
             default -> throw new IOException("malformed reply: " + (char) kind + line);
@@ -120,7 +114,7 @@ public final class RespClient implements AutoCloseable {
         for (int i = 0; i < count; i++) {
             all.add(readReply());
         }
-        return new Reply.Many(all);
+        return new Reply.Array(all);
     }
 
     private String readLine() throws IOException {

@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/**
- * A server in a child process that exits when this process does.
- */
+/** A server in a child process that exits when this process does. */
 final class ServerProcess {
     private static final long STOP_SECONDS = 8;
 
@@ -24,6 +22,7 @@ final class ServerProcess {
 
     /**
      * Starts a server.
+     *
      * @param peers the value of {@code --peers}
      * @param data the data directory
      * @param lines receives each line of the server's log
@@ -75,17 +74,13 @@ final class ServerProcess {
         return process.pid();
     }
 
-    /**
-     * Sends SIGKILL and waits for the process to exit.
-     */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() throws InterruptedException {
         process.destroyForcibly();
         process.waitFor();
     }
 
-    /**
-     * Sends SIGTERM, then SIGKILL if the process does not exit in time.
-     */
+    /** Sends SIGTERM, then SIGKILL if the process does not exit in time. */
     void stop() throws InterruptedException {
         process.destroy();
         if (!process.waitFor(STOP_SECONDS, TimeUnit.SECONDS)) {

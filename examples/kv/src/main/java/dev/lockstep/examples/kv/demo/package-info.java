@@ -1,5 +1,6 @@
 /**
- * The demo: three local server processes, and a check that acknowledged writes survive a failover. It runs on the main thread, with one log-forwarding thread per server.
+ * The demo: three local server processes, and a check that acknowledged writes survive a failover.
+ * It runs on the main thread, with one log-forwarding thread per server.
  */
 @NullMarked
 package dev.lockstep.examples.kv.demo;

@@ -1,4 +1,7 @@
-/** The health and metrics endpoints and the Prometheus registry. Requests are served on the single {@code http} event loop. */
+/**
+ * The health and metrics endpoints and the Prometheus registry. Requests are served on the single
+ * {@code http} event loop.
+ */
 @NullMarked
 package dev.lockstep.examples.kv.monitor;
 

@@ -8,6 +8,7 @@ import java.util.HexFormat;
 
 /**
  * A summary of a replica's state. Replicas that have applied the same log have equal digests.
+ *
  * @param index the index of the last applied command, or 0 if there is none
  * @param keys the number of keys
  * @param hash the SHA-256 of the log time and every key, value and deadline, in hexadecimal

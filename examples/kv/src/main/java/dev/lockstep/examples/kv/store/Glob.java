@@ -3,9 +3,12 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 
 /**
- * Matches the patterns of KEYS and SCAN: {@code *}, {@code ?}, {@code [abc]}, {@code [^a]}, {@code [a-z]} and backslash escapes.
+ * Matches the patterns of KEYS and SCAN: {@code *}, {@code ?}, {@code [abc]}, {@code [^a]}, {@code
+ * [a-z]} and backslash escapes.
  *
- * <p>After a mismatch only the most recent star backtracks, because it can consume anything that an earlier star could. Matching time is therefore bounded by pattern length times text length, and no pattern can stall a replica.
+ * <p>After a mismatch only the most recent star backtracks, because it can consume anything that an
+ * earlier star could. Matching time is therefore bounded by pattern length times text length, and
+ * no pattern can stall a replica.
  */
 public final class Glob {
     private final Payload pattern;
@@ -77,7 +80,8 @@ public final class Glob {
     }
 
     /**
-     * Returns the position after the single-byte matcher at {@code p}. An unclosed class extends to the end of the pattern.
+     * Returns the position after the single-byte matcher at {@code p}. An unclosed class extends to
+     * the end of the pattern.
      */
     private int afterOne(int p) {
         if (at(p) == '\\') {

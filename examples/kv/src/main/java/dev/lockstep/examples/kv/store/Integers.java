@@ -4,7 +4,8 @@ import dev.lockstep.raft.model.Payload;
 import java.util.OptionalLong;
 
 /**
- * Parses integers as Redis does: only the canonical form, without a plus sign, whitespace or leading zeros.
+ * Parses integers as Redis does: only the canonical form, without a plus sign, whitespace or
+ * leading zeros.
  */
 public final class Integers {
     public static final String NOT_AN_INTEGER = "ERR value is not an integer or out of range";

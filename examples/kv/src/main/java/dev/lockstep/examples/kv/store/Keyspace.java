@@ -14,10 +14,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds all keys and the log time, which is the highest timestamp of any applied command.
  *
- * <p>The first command whose timestamp reaches a key's deadline removes the key before doing anything else. Expiry therefore depends only on the log: all replicas give the same result at the same index, and an expired key never reappears.
+ * <p>The first command whose timestamp reaches a key's deadline removes the key before doing
+ * anything else. Expiry therefore depends only on the log: all replicas give the same result at the
+ * same index, and an expired key never reappears.
  */
-final class Keyspace implements View {
-    private final TreeMap<Key, Stored> entries = new TreeMap<>();
+final class Keyspace implements ReadView {
+    private final TreeMap<Key, StoredValue> entries = new TreeMap<>();
     private final TreeSet<Deadline> deadlines = new TreeSet<>();
     private long nowMillis;
 
@@ -29,9 +31,7 @@ final class Keyspace implements View {
         }
     }
 
-    /**
-     * Returns a copy for a snapshot. Values are immutable and are shared.
-     */
+    /** Returns a copy for a snapshot. Values are immutable and are shared. */
     Keyspace copy() {
         Keyspace copy = new Keyspace();
         copy.entries.putAll(entries); // linear time, because the source is sorted
@@ -40,27 +40,26 @@ final class Keyspace implements View {
     }
 
     /**
-     * Writes u64 log time and u32 key count, then for each entry its key and value (each as u32 length and bytes) and u64 deadline.
+     * Writes u64 log time and u32 key count, then for each entry its key and value (each as u32
+     * length and bytes) and u64 deadline.
      */
     void writeTo(DataOutputStream out) throws IOException {
         out.writeLong(nowMillis);
         out.writeInt(entries.size());
-        for (Map.Entry<Key, Stored> entry : entries.entrySet()) {
+        for (Map.Entry<Key, StoredValue> entry : entries.entrySet()) {
             write(entry.getKey().bytes(), out);
             write(entry.getValue().value(), out);
             out.writeLong(entry.getValue().deadlineMillis());
         }
     }
 
-    /**
-     * Replaces the contents with the output of {@link #writeTo}.
-     */
+    /** Replaces the contents with the output of {@link #writeTo}. */
     void readFrom(DataInputStream in) throws IOException {
         entries.clear();
         deadlines.clear();
         nowMillis = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
-            put(Key.of(read(in)), new Stored(read(in), in.readLong()));
+            put(Key.of(read(in)), new StoredValue(read(in), in.readLong()));
         }
     }
 
@@ -75,9 +74,7 @@ final class Keyspace implements View {
         return Payload.wrap(bytes);
     }
 
-    /**
-     * Advances log time and removes expired keys.
-     */
+    /** Advances log time and removes expired keys. */
     void advanceTo(long millis) {
         nowMillis = Math.max(nowMillis, millis);
         while (earliestDeadlineMillis() <= nowMillis) {
@@ -87,10 +84,8 @@ final class Keyspace implements View {
         }
     }
 
-    /**
-     * Stores the value, or removes the key if its deadline has already been reached.
-     */
-    void put(Key key, Stored stored) {
+    /** Stores the value, or removes the key if its deadline has already been reached. */
+    void put(Key key, StoredValue stored) {
         if (stored.deadlineMillis() <= nowMillis) {
             remove(key);
             return;
@@ -102,19 +97,19 @@ final class Keyspace implements View {
     }
 
     boolean remove(Key key) {
-        Stored old = entries.remove(key);
+        StoredValue old = entries.remove(key);
         forgetDeadline(key, old);
         return old != null;
     }
 
-    private void forgetDeadline(Key key, @Nullable Stored old) {
+    private void forgetDeadline(Key key, @Nullable StoredValue old) {
         if (old != null && old.isVolatile()) {
             deadlines.remove(new Deadline(old.deadlineMillis(), key));
         }
     }
 
     @Override
-    public @Nullable Stored find(Key key) {
+    public @Nullable StoredValue find(Key key) {
         return entries.get(key);
     }
 
@@ -124,8 +119,8 @@ final class Keyspace implements View {
     }
 
     @Override
-    public NavigableMap<Key, Stored> from(long place) {
-        return Collections.unmodifiableNavigableMap(entries.tailMap(Key.firstAt(place), true));
+    public NavigableMap<Key, StoredValue> from(long hash) {
+        return Collections.unmodifiableNavigableMap(entries.tailMap(Key.firstAt(hash), true));
     }
 
     @Override
@@ -137,10 +132,8 @@ final class Keyspace implements View {
         return deadlines.size();
     }
 
-    /**
-     * Returns the earliest deadline, or {@link Stored#NEVER} if no key has one.
-     */
+    /** Returns the earliest deadline, or {@link StoredValue#NEVER} if no key has one. */
     long earliestDeadlineMillis() {
-        return deadlines.isEmpty() ? Stored.NEVER : deadlines.first().millis();
+        return deadlines.isEmpty() ? StoredValue.NEVER : deadlines.first().millis();
     }
 }

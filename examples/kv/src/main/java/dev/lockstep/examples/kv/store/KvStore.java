@@ -11,17 +11,18 @@ import java.util.List;
 /**
  * The replicated state machine. Its commands and queries are {@link Request}s.
  *
- * <p>A command that throws halts every replica, so no client input causes an exception: a failed operation returns an error reply, and every reply is bounded. Exceptions are reserved for bytes that this version of the server never writes.
+ * <p>A command that throws halts every replica, so no client input causes an exception: a failed
+ * operation returns an error reply, and every reply is bounded. Exceptions are reserved for bytes
+ * that this version of the server never writes.
  */
 public final class KvStore implements StateMachine {
     /**
-     * The maximum value size. The result of APPEND depends on it, so it must be the same on all nodes and in all versions.
+     * The maximum value size. The result of APPEND depends on it, so it must be the same on all
+     * nodes and in all versions.
      */
     public static final int MAX_VALUE_BYTES = 1024 * 1024;
 
-    /**
-     * The error for a value larger than {@link #MAX_VALUE_BYTES}.
-     */
+    /** The error for a value larger than {@link #MAX_VALUE_BYTES}. */
     public static final String TOO_LONG =
             "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
@@ -29,13 +30,15 @@ public final class KvStore implements StateMachine {
 
     private final Keyspace space = new Keyspace();
     private long lastIndex;
-    private volatile Counts counts = new Counts(0, 0, Stored.NEVER);
+    private volatile Counts counts = new Counts(0, 0, StoredValue.NEVER);
 
     /**
      * Statistics published to other threads after each command.
+     *
      * @param keys the number of keys
      * @param volatileKeys the number of keys with a deadline
-     * @param earliestDeadlineMillis the earliest deadline, or {@link Long#MAX_VALUE} if there is none
+     * @param earliestDeadlineMillis the earliest deadline, or {@link Long#MAX_VALUE} if there is
+     *     none
      */
     public record Counts(long keys, long volatileKeys, long earliestDeadlineMillis) {}
 
@@ -55,13 +58,13 @@ public final class KvStore implements StateMachine {
     }
 
     private Payload run(List<Operation> operations) {
-        Answers answers = new Answers(Answers.LOG_BYTES);
+        BatchResult answers = new BatchResult(BatchResult.LOG_BYTES);
         for (Operation operation : operations) {
-            if (!answers.hasRoom()) {
+            if (!answers.hasCapacity()) {
                 break;
             }
             Reply reply = operation.runOn(space);
-            if (operation instanceof Read && !answers.hasRoomFor(reply)) {
+            if (operation instanceof Read && !answers.hasCapacityFor(reply)) {
                 break; // retried as a query, which has a higher reply limit
             }
             answers.add(reply);
@@ -70,10 +73,10 @@ public final class KvStore implements StateMachine {
     }
 
     @Override
-    public Payload query(Payload question) {
-        Request request = Request.read(question);
-        if (request instanceof Request.Look look) {
-            return answer(look);
+    public Payload query(Payload payload) {
+        Request request = Request.read(payload);
+        if (request instanceof Request.Query query) {
+            return answer(query);
         }
         if (request instanceof Request.Fingerprint) {
             return Digest.of(lastIndex, space).toPayload();
@@ -97,7 +100,10 @@ public final class KvStore implements StateMachine {
         int format = in.readByte();
         if (format != SNAPSHOT_FORMAT) {
             throw new IllegalStateException(
-                    "unsupported snapshot format " + format + "; this version reads format " + SNAPSHOT_FORMAT);
+                    "unsupported snapshot format "
+                            + format
+                            + "; this version reads format "
+                            + SNAPSHOT_FORMAT);
         }
         lastIndex = in.readLong();
         space.readFrom(in);
@@ -108,19 +114,19 @@ public final class KvStore implements StateMachine {
         counts = new Counts(space.size(), space.volatileKeys(), space.earliestDeadlineMillis());
     }
 
-    private Payload answer(Request.Look look) {
-        Answers answers = new Answers(Answers.LOOK_BYTES);
-        Glance glance = new Glance(space, look.readerMillis());
-        for (Read read : look.reads()) {
-            if (!answers.hasRoom()) {
+    private Payload answer(Request.Query query) {
+        BatchResult answers = new BatchResult(BatchResult.QUERY_BYTES);
+        ExpiryAwareReadView view = new ExpiryAwareReadView(space, query.readerMillis());
+        for (Read read : query.reads()) {
+            if (!answers.hasCapacity()) {
                 break;
             }
-            Reply reply = read.answer(glance);
-            if (!answers.isEmpty() && (glance.needsLog() || !answers.hasRoomFor(reply))) {
+            Reply reply = read.answer(view);
+            if (!answers.isEmpty() && (view.needsLog() || !answers.hasCapacityFor(reply))) {
                 break;
             }
-            if (glance.needsLog()) {
-                return Answers.askTheLog();
+            if (view.needsLog()) {
+                return BatchResult.retryThroughLog();
             }
             answers.add(reply);
         }

@@ -1,16 +1,15 @@
 package dev.lockstep.examples.kv.store;
 
 /**
- * An action on the keyspace, independent of the Redis syntax that requested it. Operations are stored in the log, so their behaviour must not change. New behaviour needs a new operation code.
+ * An action on the keyspace, independent of the Redis syntax that requested it. Operations are
+ * stored in the log, so their behaviour must not change. New behaviour needs a new operation code.
  */
 public sealed interface Operation permits Read, Write {
     OperationCode code();
 
     void writeFields(WireWriter out);
 
-    /**
-     * Applies the operation to a keyspace that has advanced to the command's timestamp.
-     */
+    /** Applies the operation to a keyspace that has advanced to the command's timestamp. */
     Reply runOn(Keyspace space);
 
     default void writeTo(WireWriter out) {

@@ -2,9 +2,7 @@ package dev.lockstep.examples.kv.store;
 
 import java.util.function.Function;
 
-/**
- * Identifies operations in the log. The codes must not change.
- */
+/** Identifies operations in the log. The codes must not change. */
 enum OperationCode {
     FIND(1, in -> new Read.Find(in.readKey())),
     FIND_ALL(2, in -> new Read.FindAll(in.readList(WireReader::readKey))),
@@ -36,8 +34,7 @@ enum OperationCode {
 
     private final byte code;
 
-    @SuppressWarnings(
-            "ImmutableEnumChecker") // the functions above are stateless
+    @SuppressWarnings("ImmutableEnumChecker") // the functions above are stateless
     private final Function<WireReader, Operation> fields;
 
     OperationCode(int code, Function<WireReader, Operation> fields) {
@@ -51,7 +48,9 @@ enum OperationCode {
 
     /**
      * Decodes an operation.
-     * @throws IllegalArgumentException if the code is unknown; the replica must halt, because skipping the operation would make it diverge
+     *
+     * @throws IllegalArgumentException if the code is unknown; the replica must halt, because
+     *     skipping the operation would make it diverge
      */
     static Operation read(WireReader in) {
         byte code = in.readByte();

@@ -5,18 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A read-only operation, which can run either in a log entry or as a query.
- */
+/** A read-only operation, which can run either in a log entry or as a query. */
 public sealed interface Read extends Operation {
-    Reply answer(View view);
+    Reply answer(ReadView view);
 
     @Override
     default Reply runOn(Keyspace space) {
         return answer(space);
     }
 
-    private static Reply valueOf(@Nullable Stored found) {
+    private static Reply valueOf(@Nullable StoredValue found) {
         return found == null ? Reply.nil() : new Reply.Bulk(found.value());
     }
 
@@ -38,7 +36,7 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             return valueOf(view.find(key));
         }
     }
@@ -56,16 +54,14 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             List<Reply> values = new ArrayList<>(keys.size());
             keys.forEach(key -> values.add(valueOf(view.find(key))));
-            return new Reply.Many(values);
+            return new Reply.Array(values);
         }
     }
 
-    /**
-     * EXISTS. A repeated key is counted each time.
-     */
+    /** EXISTS. A repeated key is counted each time. */
     record CountPresent(List<Key> keys) implements Read {
         @Override
         public OperationCode code() {
@@ -78,7 +74,7 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             long present = 0;
             for (Key key : keys) {
                 present += view.find(key) != null ? 1 : 0;
@@ -100,8 +96,8 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
-            Stored found = view.find(key);
+        public Reply answer(ReadView view) {
+            StoredValue found = view.find(key);
             return Reply.of(found == null ? 0 : found.value().size());
         }
     }
@@ -119,14 +115,12 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             return new Reply.Status(view.find(key) == null ? "none" : "string");
         }
     }
 
-    /**
-     * PTTL, or TTL if the unit is 1000. The result is rounded to the nearest unit.
-     */
+    /** PTTL, or TTL if the unit is 1000. The result is rounded to the nearest unit. */
     record TimeToLive(Key key, long unitMillis) implements Read {
         private static final long NO_KEY = -2;
         private static final long NO_DEADLINE = -1;
@@ -142,8 +136,8 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
-            Stored found = view.find(key);
+        public Reply answer(ReadView view) {
+            StoredValue found = view.find(key);
             if (found == null || !found.isVolatile()) {
                 return Reply.of(found == null ? NO_KEY : NO_DEADLINE);
             }
@@ -165,7 +159,7 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             Glob glob = new Glob(pattern);
             List<Reply> keys = new ArrayList<>();
             for (Key key : view.from(0).keySet()) {
@@ -173,13 +167,14 @@ public sealed interface Read extends Operation {
                     keys.add(new Reply.Bulk(key.bytes()));
                 }
             }
-            return new Reply.Many(keys);
+            return new Reply.Array(keys);
         }
     }
 
     /**
      * SCAN.
-     * @param cursor the {@link Key#place} to resume from, or 0 to start
+     *
+     * @param cursor the {@link Key#hash} to resume from, or 0 to start
      * @param count the number of keys to examine, at least 1; keys with equal hashes stay together
      * @param pattern selects which of the examined keys are returned
      */
@@ -195,24 +190,24 @@ public sealed interface Read extends Operation {
         }
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             Glob glob = new Glob(pattern);
             List<Reply> keys = new ArrayList<>();
             long seen = 0;
-            long place = -1;
+            long hash = -1;
             long next = 0;
             for (Key key : view.from(cursor).keySet()) {
-                if (seen >= count && key.place() != place) {
-                    next = key.place();
+                if (seen >= count && key.hash() != hash) {
+                    next = key.hash();
                     break;
                 }
                 seen++;
-                place = key.place();
+                hash = key.hash();
                 if (glob.matches(key.bytes())) {
                     keys.add(new Reply.Bulk(key.bytes()));
                 }
             }
-            return new Reply.Many(List.of(Reply.bulk(Long.toString(next)), new Reply.Many(keys)));
+            return new Reply.Array(List.of(Reply.bulk(Long.toString(next)), new Reply.Array(keys)));
         }
     }
 
@@ -227,7 +222,7 @@ public sealed interface Read extends Operation {
         public void writeFields(WireWriter out) {}
 
         @Override
-        public Reply answer(View view) {
+        public Reply answer(ReadView view) {
             return Reply.of(view.size());
         }
     }

@@ -3,23 +3,15 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.raft.model.Payload;
 import java.util.List;
 
-/**
- * A reply in version 2 of the Redis protocol (RESP2).
- */
+/** A reply in version 2 of the Redis protocol (RESP2). */
 public sealed interface Reply {
-    /**
-     * An upper bound on the encoded size of an integer, a length prefix or nil.
-     */
+    /** An upper bound on the encoded size of an integer, a length prefix or nil. */
     int SHORT_BYTES = 32;
 
-    /**
-     * Appends the encoded reply.
-     */
+    /** Appends the encoded reply. */
     void writeTo(WireWriter out);
 
-    /**
-     * Returns an upper bound on the bytes that {@link #writeTo} appends.
-     */
+    /** Returns an upper bound on the bytes that {@link #writeTo} appends. */
     default long maxBytes() {
         return SHORT_BYTES;
     }
@@ -33,27 +25,23 @@ public sealed interface Reply {
     }
 
     static Reply of(long number) {
-        return new Whole(number);
+        return new Int(number);
     }
 
     static Reply of(boolean flag) {
-        return new Whole(flag ? 1 : 0);
+        return new Int(flag ? 1 : 0);
     }
 
     static Reply bulk(String text) {
         return new Bulk(Payload.of(text));
     }
 
-    /**
-     * Returns an error reply. Clients interpret the first word of the text as the error code.
-     */
+    /** Returns an error reply. Clients interpret the first word of the text as the error code. */
     static Reply failure(String text) {
         return new Failure(text);
     }
 
-    /**
-     * A simple string, such as {@code OK}.
-     */
+    /** A simple string, such as {@code OK}. */
     record Status(String text) implements Reply {
         private static final Status OK = new Status("OK");
 
@@ -68,9 +56,7 @@ public sealed interface Reply {
         }
     }
 
-    /**
-     * An error. Line breaks would terminate it, so they are encoded as spaces.
-     */
+    /** An error. Line breaks would terminate it, so they are encoded as spaces. */
     record Failure(String text) implements Reply {
         @Override
         public long maxBytes() {
@@ -83,19 +69,15 @@ public sealed interface Reply {
         }
     }
 
-    /**
-     * A signed 64-bit integer.
-     */
-    record Whole(long value) implements Reply {
+    /** A signed 64-bit integer. */
+    record Int(long value) implements Reply {
         @Override
         public void writeTo(WireWriter out) {
             out.putByte(':').putRaw(Long.toString(value)).putRaw("\r\n");
         }
     }
 
-    /**
-     * A binary-safe string.
-     */
+    /** A binary-safe string. */
     record Bulk(Payload bytes) implements Reply {
         @Override
         public long maxBytes() {
@@ -109,9 +91,7 @@ public sealed interface Reply {
         }
     }
 
-    /**
-     * The null bulk string.
-     */
+    /** The null bulk string. */
     record Nil() implements Reply {
         private static final Nil ONE = new Nil();
 
@@ -121,10 +101,8 @@ public sealed interface Reply {
         }
     }
 
-    /**
-     * An array of replies.
-     */
-    record Many(List<? extends Reply> all) implements Reply {
+    /** An array of replies. */
+    record Array(List<? extends Reply> all) implements Reply {
         @Override
         public long maxBytes() {
             long sum = SHORT_BYTES;

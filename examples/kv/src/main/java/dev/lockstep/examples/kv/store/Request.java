@@ -6,7 +6,8 @@ import java.util.List;
 /**
  * A command or query for a {@link KvStore}.
  *
- * <p>Format: u8 version, u8 kind, then the fields in order. A list is a u32 count and its elements, an operation is a u8 code and its fields, and a byte string is a u32 length and its bytes.
+ * <p>Format: u8 version, u8 kind, then the fields in order. A list is a u32 count and its elements,
+ * an operation is a u8 code and its fields, and a byte string is a u32 length and its bytes.
  */
 public sealed interface Request {
     byte VERSION = 1;
@@ -15,6 +16,7 @@ public sealed interface Request {
 
     /**
      * Decodes a request.
+     *
      * @throws RuntimeException if the bytes are malformed or use an unsupported format
      */
     static Request read(Payload bytes) {
@@ -28,8 +30,8 @@ public sealed interface Request {
         return switch (kind) {
             case Batch.KIND -> new Batch(in.readList(OperationCode::read));
             case Tick.KIND -> new Tick();
-            case Look.KIND ->
-                    new Look(
+            case Query.KIND ->
+                    new Query(
                             in.readLong(),
                             in.readList(operation -> (Read) OperationCode.read(operation)));
             case Fingerprint.KIND -> new Fingerprint();
@@ -50,7 +52,8 @@ public sealed interface Request {
     }
 
     /**
-     * A command that applies operations in order and atomically. The result is a {@link Answers}.
+     * A command that applies operations in order and atomically. The result is a {@link
+     * BatchResult}.
      */
     record Batch(List<Operation> operations) implements Request {
         static final byte KIND = 1;
@@ -61,9 +64,7 @@ public sealed interface Request {
         }
     }
 
-    /**
-     * A command that only advances log time.
-     */
+    /** A command that only advances log time. */
     record Tick() implements Request {
         static final byte KIND = 2;
 
@@ -74,10 +75,12 @@ public sealed interface Request {
     }
 
     /**
-     * A query that runs reads. The result is a {@link Answers}, which is empty if the first read must go through the log.
-     * @param readerMillis the querying node's clock; see {@link Glance}
+     * A query that runs reads. The result is a {@link BatchResult}, which is empty if the first
+     * read must go through the log.
+     *
+     * @param readerMillis the querying node's clock; see {@link ExpiryAwareReadView}
      */
-    record Look(long readerMillis, List<Read> reads) implements Request {
+    record Query(long readerMillis, List<Read> reads) implements Request {
         static final byte KIND = 3;
 
         @Override
@@ -86,9 +89,7 @@ public sealed interface Request {
         }
     }
 
-    /**
-     * A query for the replica's {@link Digest}.
-     */
+    /** A query for the replica's {@link Digest}. */
     record Fingerprint() implements Request {
         static final byte KIND = 4;
 

@@ -8,7 +8,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Decodes the output of a {@link WireWriter}. Every method throws on truncated input or an invalid length.
+ * Decodes the output of a {@link WireWriter}. Every method throws on truncated input or an invalid
+ * length.
  */
 final class WireReader {
     private final ByteBuffer in;
@@ -32,9 +33,7 @@ final class WireReader {
         return in.getLong();
     }
 
-    /**
-     * Reads a byte string as a copy, so that a small value does not retain its whole batch.
-     */
+    /** Reads a byte string as a copy, so that a small value does not retain its whole batch. */
     Payload readBytes() {
         int length = readInt();
         need(length);
@@ -43,9 +42,7 @@ final class WireReader {
         return Payload.wrap(bytes);
     }
 
-    /**
-     * Reads a length-prefixed byte string without copying.
-     */
+    /** Reads a length-prefixed byte string without copying. */
     ByteBuffer readSlice() {
         int length = readInt();
         need(length);
@@ -58,9 +55,7 @@ final class WireReader {
         return Key.of(readBytes());
     }
 
-    /**
-     * Reads a count followed by that many elements.
-     */
+    /** Reads a count followed by that many elements. */
     <T> List<T> readList(Function<WireReader, T> element) {
         int count = readInt();
         need(count);

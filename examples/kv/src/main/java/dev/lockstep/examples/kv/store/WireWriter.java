@@ -5,58 +5,48 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/**
- * A growable buffer for big-endian numbers and length-prefixed byte strings.
- */
+/** A growable buffer for big-endian numbers and length-prefixed byte strings. */
 public final class WireWriter {
     private static final int FIRST_CAPACITY = 64;
 
     private ByteBuffer buffer = ByteBuffer.allocate(FIRST_CAPACITY);
 
     public WireWriter putByte(int value) {
-        room(1).put((byte) value);
+        ensureCapacity(1).put((byte) value);
         return this;
     }
 
     public WireWriter putInt(int value) {
-        room(Integer.BYTES).putInt(value);
+        ensureCapacity(Integer.BYTES).putInt(value);
         return this;
     }
 
-    /**
-     * Overwrites the int at {@code position}.
-     */
+    /** Overwrites the int at {@code position}. */
     void setInt(int position, int value) {
         buffer.putInt(position, value);
     }
 
     public WireWriter putLong(long value) {
-        room(Long.BYTES).putLong(value);
+        ensureCapacity(Long.BYTES).putLong(value);
         return this;
     }
 
-    /**
-     * Appends the length, then the bytes.
-     */
+    /** Appends the length, then the bytes. */
     public WireWriter putBytes(Payload bytes) {
-        bytes.writeTo(room(Integer.BYTES + bytes.size()).putInt(bytes.size()));
+        bytes.writeTo(ensureCapacity(Integer.BYTES + bytes.size()).putInt(bytes.size()));
         return this;
     }
 
-    /**
-     * Appends bytes without a length.
-     */
+    /** Appends bytes without a length. */
     WireWriter putRaw(Payload bytes) {
-        bytes.writeTo(room(bytes.size()));
+        bytes.writeTo(ensureCapacity(bytes.size()));
         return this;
     }
 
-    /**
-     * Appends UTF-8 text without a length.
-     */
+    /** Appends UTF-8 text without a length. */
     WireWriter putRaw(String text) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        room(bytes.length).put(bytes);
+        ensureCapacity(bytes.length).put(bytes);
         return this;
     }
 
@@ -64,14 +54,12 @@ public final class WireWriter {
         return buffer.position();
     }
 
-    /**
-     * Returns the contents without copying. The writer must not be used afterwards.
-     */
+    /** Returns the contents without copying. The writer must not be used afterwards. */
     public Payload toPayload() {
         return Payload.wrap(buffer.array(), 0, buffer.position());
     }
 
-    private ByteBuffer room(int bytes) {
+    private ByteBuffer ensureCapacity(int bytes) {
         if (buffer.remaining() < bytes) {
             int needed = Math.addExact(buffer.position(), bytes);
             int capacity =

@@ -6,13 +6,9 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An operation that may change the state and therefore goes through the log.
- */
+/** An operation that may change the state and therefore goes through the log. */
 public sealed interface Write extends Operation {
-    /**
-     * A key and its new value.
-     */
+    /** A key and its new value. */
     record Pair(Key key, Payload value) {
         static Pair read(WireReader in) {
             return new Pair(in.readKey(), in.readBytes());
@@ -21,12 +17,14 @@ public sealed interface Write extends Operation {
 
     /**
      * SET, SETNX and GETSET.
-     * @param lifetimeMillis the time to live, {@link #FOREVER} for no expiry, or {@link #AS_BEFORE} to keep the current deadline
+     *
+     * @param lifetimeMillis the time to live, {@link #FOREVER} for no expiry, or {@link #KEEP_TTL}
+     *     to keep the current deadline
      */
-    record Set(Key key, Payload value, Condition when, long lifetimeMillis, SetAnswer answer)
+    record Set(Key key, Payload value, Condition when, long lifetimeMillis, SetReplyMode answer)
             implements Write {
         public static final long FOREVER = 0;
-        public static final long AS_BEFORE = -1;
+        public static final long KEEP_TTL = -1;
 
         static Set read(WireReader in) {
             return new Set(
@@ -34,7 +32,7 @@ public sealed interface Write extends Operation {
                     in.readBytes(),
                     Condition.ofCode(in.readByte()),
                     in.readLong(),
-                    SetAnswer.ofCode(in.readByte()));
+                    SetReplyMode.ofCode(in.readByte()));
         }
 
         @Override
@@ -50,10 +48,10 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored old = space.find(key);
+            StoredValue old = space.find(key);
             boolean sets = when.holds(old != null);
             if (sets) {
-                space.put(key, new Stored(value, deadline(space, old)));
+                space.put(key, new StoredValue(value, deadline(space, old)));
             }
             return switch (answer) {
                 case OK -> sets ? Reply.ok() : Reply.nil();
@@ -62,13 +60,13 @@ public sealed interface Write extends Operation {
             };
         }
 
-        private long deadline(Keyspace space, @Nullable Stored old) {
-            if (lifetimeMillis == AS_BEFORE) {
-                return old == null ? Stored.NEVER : old.deadlineMillis();
+        private long deadline(Keyspace space, @Nullable StoredValue old) {
+            if (lifetimeMillis == KEEP_TTL) {
+                return old == null ? StoredValue.NEVER : old.deadlineMillis();
             }
             return lifetimeMillis == FOREVER
-                    ? Stored.NEVER
-                    : Stored.deadlineAfter(space.nowMillis(), lifetimeMillis);
+                    ? StoredValue.NEVER
+                    : StoredValue.deadlineAfter(space.nowMillis(), lifetimeMillis);
         }
     }
 
@@ -87,7 +85,10 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            pairs.forEach(pair -> space.put(pair.key(), new Stored(pair.value(), Stored.NEVER)));
+            pairs.forEach(
+                    pair ->
+                            space.put(
+                                    pair.key(), new StoredValue(pair.value(), StoredValue.NEVER)));
             return Reply.ok();
         }
     }
@@ -129,7 +130,7 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored old = space.find(key);
+            StoredValue old = space.find(key);
             OptionalLong before = old == null ? OptionalLong.of(0) : Integers.parse(old.value());
             if (before.isEmpty()) {
                 return Reply.failure(Integers.NOT_AN_INTEGER);
@@ -139,7 +140,9 @@ public sealed interface Write extends Operation {
                 return Reply.failure("ERR increment or decrement would overflow");
             }
             Payload value = Payload.of(Long.toString(after));
-            space.put(key, old == null ? new Stored(value, Stored.NEVER) : old.withValue(value));
+            space.put(
+                    key,
+                    old == null ? new StoredValue(value, StoredValue.NEVER) : old.withValue(value));
             return Reply.of(after);
         }
     }
@@ -158,7 +161,7 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored old = space.find(key);
+            StoredValue old = space.find(key);
             Payload head = old == null ? Payload.EMPTY : old.value();
             if (head.size() > KvStore.MAX_VALUE_BYTES - tail.size()) {
                 return Reply.failure(KvStore.TOO_LONG);
@@ -167,14 +170,14 @@ public sealed interface Write extends Operation {
             head.writeTo(both);
             tail.writeTo(both);
             Payload value = Payload.wrap(both.array());
-            space.put(key, old == null ? new Stored(value, Stored.NEVER) : old.withValue(value));
+            space.put(
+                    key,
+                    old == null ? new StoredValue(value, StoredValue.NEVER) : old.withValue(value));
             return Reply.of(value.size());
         }
     }
 
-    /**
-     * EXPIRE and PEXPIRE. A lifetime of 0 or less deletes the key.
-     */
+    /** EXPIRE and PEXPIRE. A lifetime of 0 or less deletes the key. */
     record Expire(Key key, long lifetimeMillis) implements Write {
         @Override
         public OperationCode code() {
@@ -188,11 +191,12 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored old = space.find(key);
+            StoredValue old = space.find(key);
             if (old != null) {
                 space.put(
                         key,
-                        old.withDeadline(Stored.deadlineAfter(space.nowMillis(), lifetimeMillis)));
+                        old.withDeadline(
+                                StoredValue.deadlineAfter(space.nowMillis(), lifetimeMillis)));
             }
             return Reply.of(old != null);
         }
@@ -212,18 +216,16 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored old = space.find(key);
+            StoredValue old = space.find(key);
             if (old == null || !old.isVolatile()) {
                 return Reply.of(false);
             }
-            space.put(key, old.withDeadline(Stored.NEVER));
+            space.put(key, old.withDeadline(StoredValue.NEVER));
             return Reply.of(true);
         }
     }
 
-    /**
-     * CAS: sets the key if its value equals {@code old}, and keeps its deadline.
-     */
+    /** CAS: sets the key if its value equals {@code old}, and keeps its deadline. */
     record CompareAndSet(Key key, Payload old, Payload value) implements Write {
         @Override
         public OperationCode code() {
@@ -237,7 +239,7 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            Stored found = space.find(key);
+            StoredValue found = space.find(key);
             if (found == null || !found.value().equals(old)) {
                 return Reply.of(false);
             }

@@ -28,8 +28,8 @@ final class Fixture {
      * What a reader outside of the log sees whose clock shows that; null when it must ask the log.
      */
     List<String> lookAt(long readerMillis, Read... reads) {
-        Payload answer = store.query(new Request.Look(readerMillis, List.of(reads)).toPayload());
-        return Answers.mustAskTheLog(answer) ? null : texts(answer);
+        Payload answer = store.query(new Request.Query(readerMillis, List.of(reads)).toPayload());
+        return BatchResult.needsLog(answer) ? null : texts(answer);
     }
 
     Digest digest() {
@@ -37,7 +37,7 @@ final class Fixture {
     }
 
     static List<String> texts(Payload answer) {
-        return Answers.read(answer).stream().map(Fixture::text).toList();
+        return BatchResult.read(answer).stream().map(Fixture::text).toList();
     }
 
     private static String text(ByteBuffer reply) {
@@ -46,7 +46,7 @@ final class Fixture {
 
     static Write.Set set(String key, String value, long lifetimeMillis) {
         return new Write.Set(
-                Key.of(key), Payload.of(value), Condition.ALWAYS, lifetimeMillis, SetAnswer.OK);
+                Key.of(key), Payload.of(value), Condition.ALWAYS, lifetimeMillis, SetReplyMode.OK);
     }
 
     static Write.Set set(String key, String value) {

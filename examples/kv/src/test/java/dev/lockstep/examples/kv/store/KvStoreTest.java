@@ -42,9 +42,9 @@ class KvStoreTest {
         for (Command command : log) {
             assertThat(one.apply(command)).isEqualTo(other.apply(command));
         }
-        Payload question = new Request.Fingerprint().toPayload();
-        assertThat(one.query(question)).as("seed %s", seed).isEqualTo(other.query(question));
-        assertThat(Digest.read(one.query(question)).index()).isEqualTo(2000);
+        Payload query = new Request.Fingerprint().toPayload();
+        assertThat(one.query(query)).as("seed %s", seed).isEqualTo(other.query(query));
+        assertThat(Digest.read(one.query(query)).index()).isEqualTo(2000);
     }
 
     @Test

@@ -44,7 +44,7 @@ final class RandomOperations {
                             value,
                             pick(random, Condition.values()),
                             random.nextInt(100) - 1,
-                            pick(random, SetAnswer.values()));
+                            pick(random, SetReplyMode.values()));
             case SET_ALL ->
                     new Write.SetAll(
                             List.of(new Write.Pair(key, value), new Write.Pair(other, value)));

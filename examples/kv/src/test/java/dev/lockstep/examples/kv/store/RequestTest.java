@@ -24,7 +24,7 @@ class RequestTest {
 
     @Test
     void queriesRoundTrip() {
-        Request look = new Request.Look(42, List.of(Fixture.get("a"), new Read.CountAll()));
+        Request look = new Request.Query(42, List.of(Fixture.get("a"), new Read.CountAll()));
         assertThat(Request.read(look.toPayload())).isEqualTo(look);
         assertThat(Request.read(new Request.Tick().toPayload())).isEqualTo(new Request.Tick());
         assertThat(Request.read(new Request.Fingerprint().toPayload()))
@@ -42,7 +42,7 @@ class RequestTest {
                                         Payload.of("v"),
                                         Condition.IF_ABSENT,
                                         5,
-                                        SetAnswer.COUNT),
+                                        SetReplyMode.COUNT),
                                 new Write.Add(Key.of("n"), -1),
                                 new Write.SetAll(
                                         List.of(new Write.Pair(Key.of("a"), Payload.of("b")))),

@@ -1,0 +1,90 @@
+package dev.lockstep.examples.kv.command;
+
+import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.raft.model.Payload;
+import java.util.concurrent.ScheduledExecutorService;
+
+/** The state of one client. Confined to the connection's event loop unless noted otherwise. */
+public final class ClientSession {
+    static final long UNKNOWN = -1;
+
+    private final long id;
+    private final ServerContext serverContext;
+    private final ScheduledExecutorService loop;
+    private Payload name = Payload.EMPTY;
+
+    /**
+     * Written by the thread that completes a write, before the reply is sent. Read by later
+     * requests.
+     */
+    private volatile long lastWrite;
+
+    private volatile boolean closed;
+
+    /**
+     * @param loop the connection's event loop
+     */
+    public ClientSession(long id, ServerContext serverContext, ScheduledExecutorService loop) {
+        this.id = id;
+        this.serverContext = serverContext;
+        this.loop = loop;
+    }
+
+    public long id() {
+        return id;
+    }
+
+    public ServerContext serverContext() {
+        return serverContext;
+    }
+
+    ScheduledExecutorService loop() {
+        return loop;
+    }
+
+    /**
+     * Returns the log index of the client's last write: 0 if there was none, or {@link #UNKNOWN} if
+     * its outcome is unknown.
+     */
+    long lastWrite() {
+        return lastWrite;
+    }
+
+    public void recordWrite(long index) {
+        lastWrite = index;
+    }
+
+    public void recordUnknownWrite() {
+        lastWrite = UNKNOWN;
+    }
+
+    /** Returns whether the client has disconnected. Callable from any thread. */
+    boolean isClosed() {
+        return closed;
+    }
+
+    public void close() {
+        closed = true;
+    }
+
+    /** Returns the client's name, which is empty until set. */
+    Payload name() {
+        return name;
+    }
+
+    /**
+     * Sets the client's name.
+     *
+     * @throws CommandException if it contains spaces or special characters, which would break
+     *     client listings
+     */
+    void rename(Payload wanted) {
+        for (int i = 0; i < wanted.size(); i++) {
+            if (wanted.byteAt(i) < '!' || wanted.byteAt(i) > '~') {
+                throw new CommandException(
+                        "ERR Client names cannot contain spaces, newlines or special characters.");
+            }
+        }
+        name = wanted;
+    }
+}

@@ -1,0 +1,98 @@
+package dev.lockstep.examples.kv.command;
+
+import dev.lockstep.examples.kv.protocol.Arguments;
+import dev.lockstep.examples.kv.protocol.CommandException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Looks up commands by name, and rejects unknown ones with the same errors as Redis. */
+public final class CommandTable {
+    private static final int MAX_ECHOED_CHARS = 128;
+
+    private final TreeMap<String, CommandSpec> specs = new TreeMap<>();
+    private final Set<String> containers = new HashSet<>();
+
+    /** Creates the table of all commands that the server supports. */
+    public static CommandTable create() {
+        List<CommandSpec> specs = new ArrayList<>(KeyCommands.all());
+        specs.addAll(ConnectionCommands.all());
+        specs.addAll(ServerCommands.all());
+        specs.addAll(RaftCommands.all());
+        specs.addAll(WaitCommand.all());
+        specs.addAll(ServerCommands.introspection(specs));
+        return new CommandTable(specs);
+    }
+
+    private CommandTable(List<CommandSpec> all) {
+        for (CommandSpec spec : all) {
+            specs.put(spec.name(), spec);
+            int bar = spec.name().indexOf('|');
+            if (bar > 0) {
+                containers.add(spec.name().substring(0, bar));
+            }
+        }
+    }
+
+    /** Returns every command and subcommand, sorted by name. */
+    Collection<CommandSpec> all() {
+        return specs.values();
+    }
+
+    public Step parse(Arguments args, ClientSession session) {
+        try {
+            CommandSpec spec = find(args);
+            if (!spec.acceptsCount(args.size())) {
+                throw CommandException.wrongArity(spec.name());
+            }
+            return spec.parser().parse(args, session);
+        } catch (CommandException refusal) {
+            return Step.error(refusal.error());
+        }
+    }
+
+    private CommandSpec find(Arguments args) {
+        String name = args.lower(0);
+        boolean isContainer = containers.contains(name);
+        if (isContainer && args.size() > 1) {
+            CommandSpec sub = specs.get(name + "|" + args.lower(1));
+            if (sub == null) {
+                String tried = truncate(args.text(1), MAX_ECHOED_CHARS);
+                throw new CommandException(
+                        "ERR unknown subcommand '"
+                                + tried
+                                + "'. Try "
+                                + name.toUpperCase(Locale.ROOT)
+                                + " HELP.");
+            }
+            return sub;
+        }
+        CommandSpec spec = name.indexOf('|') >= 0 ? null : specs.get(name);
+        if (spec == null) {
+            throw isContainer ? CommandException.wrongArity(name) : unknown(args);
+        }
+        return spec;
+    }
+
+    /** Matches the Redis error exactly, including the trailing space. */
+    private static CommandException unknown(Arguments args) {
+        StringBuilder shown = new StringBuilder();
+        for (int i = 1; i < args.size() && shown.length() < MAX_ECHOED_CHARS; i++) {
+            String word = truncate(args.text(i), MAX_ECHOED_CHARS - shown.length());
+            shown.append('\'').append(word).append("' ");
+        }
+        return new CommandException(
+                "ERR unknown command '"
+                        + truncate(args.text(0), MAX_ECHOED_CHARS)
+                        + "', with args beginning with: "
+                        + shown);
+    }
+
+    private static String truncate(String text, int length) {
+        return text.substring(0, Math.min(length, text.length()));
+    }
+}

@@ -1,0 +1,104 @@
+package dev.lockstep.examples.kv.command;
+
+import dev.lockstep.examples.kv.protocol.Arguments;
+import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.store.Integers;
+import dev.lockstep.examples.kv.store.Reply;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** Commands that affect only the client's own connection. */
+final class ConnectionCommands {
+    private static final String FAST = "fast";
+    private static final long RESP2 = 2;
+
+    private ConnectionCommands() {}
+
+    static List<CommandSpec> all() {
+        return List.of(
+                CommandSpec.of("ping", -1, FAST, (args, session) -> ping(args)),
+                CommandSpec.of(
+                        "echo", 2, FAST, (args, session) -> answer(new Reply.Bulk(args.bytes(1)))),
+                CommandSpec.of("select", 2, FAST, (args, session) -> select(args)),
+                CommandSpec.of("hello", -1, FAST, ConnectionCommands::hello),
+                CommandSpec.of("quit", -1, FAST, (args, session) -> new Step.Close(Reply.ok())),
+                CommandSpec.of(
+                        "client|id", 2, FAST, (args, session) -> answer(Reply.of(session.id()))),
+                CommandSpec.of("client|getname", 2, FAST, (args, session) -> getName(session)),
+                CommandSpec.of("client|setname", 3, FAST, ConnectionCommands::setName),
+                CommandSpec.of("client|setinfo", 4, FAST, (args, session) -> setInfo(args)));
+    }
+
+    private static Step answer(Reply reply) {
+        return new Step.Immediate(reply);
+    }
+
+    private static Step ping(Arguments args) {
+        if (args.size() > 2) {
+            throw CommandException.wrongArity("ping");
+        }
+        return answer(args.size() == 1 ? new Reply.Status("PONG") : new Reply.Bulk(args.bytes(1)));
+    }
+
+    private static Step select(Arguments args) {
+        if (args.integer(1) != 0) {
+            throw new CommandException("ERR DB index is out of range");
+        }
+        return Step.ok();
+    }
+
+    private static Step hello(Arguments args, ClientSession session) {
+        if (args.size() > 1) {
+            OptionalLong version = Integers.parse(args.bytes(1));
+            if (version.isEmpty()) {
+                throw new CommandException(
+                        "ERR Protocol version is not an integer or out of range");
+            }
+            // Clients that prefer RESP3 fall back to RESP2 only on this error code.
+            if (version.getAsLong() != RESP2) {
+                throw new CommandException("NOPROTO unsupported protocol version");
+            }
+        }
+        for (int i = 2; i < args.size(); i += 2) {
+            if (!args.is(i, "setname") || i + 1 == args.size()) {
+                throw new CommandException(
+                        "ERR Syntax error in HELLO option '" + args.text(i) + "'");
+            }
+            session.rename(args.bytes(i + 1));
+        }
+        return answer(
+                new Reply.Array(
+                        List.of(
+                                Reply.bulk("server"),
+                                Reply.bulk("redis"),
+                                Reply.bulk("version"),
+                                Reply.bulk(InfoReport.REDIS_VERSION),
+                                Reply.bulk("proto"),
+                                Reply.of(RESP2),
+                                Reply.bulk("id"),
+                                Reply.of(session.id()),
+                                Reply.bulk("mode"),
+                                Reply.bulk("standalone"),
+                                Reply.bulk("role"),
+                                Reply.bulk("master"),
+                                Reply.bulk("modules"),
+                                new Reply.Array(List.of()))));
+    }
+
+    private static Step getName(ClientSession session) {
+        return answer(session.name().size() == 0 ? Reply.nil() : new Reply.Bulk(session.name()));
+    }
+
+    private static Step setName(Arguments args, ClientSession session) {
+        session.rename(args.bytes(2));
+        return Step.ok();
+    }
+
+    /** Accepts and discards the library name and version that clients send after connecting. */
+    private static Step setInfo(Arguments args) {
+        if (!args.is(2, "lib-name") && !args.is(2, "lib-ver")) {
+            throw new CommandException("ERR Unrecognized option '" + args.text(2) + "'");
+        }
+        return Step.ok();
+    }
+}

@@ -1,0 +1,116 @@
+package dev.lockstep.examples.kv.command;
+
+import dev.lockstep.examples.kv.protocol.Arguments;
+import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.store.Glob;
+import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.model.Payload;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Commands that describe this node. They contact no other node, so they work without a quorum. */
+final class ServerCommands {
+    private static final String ADMIN = "admin";
+
+    /** Settings that clients query. redis-benchmark reads the first two at startup. */
+    private static final Map<String, String> SETTINGS =
+            new TreeMap<>(
+                    Map.of(
+                            "save", "",
+                            "appendonly", "yes",
+                            "appendfsync", "always",
+                            "databases", "1",
+                            "maxmemory", "0",
+                            "proto-max-bulk-len", Integer.toString(KvStore.MAX_VALUE_BYTES),
+                            "timeout", "0"));
+
+    /** Limits the time spent on matching, which blocks other clients on the same event loop. */
+    private static final int MAX_PATTERN_BYTES = 256;
+
+    private ServerCommands() {}
+
+    static List<CommandSpec> all() {
+        return List.of(
+                CommandSpec.of("info", -1, ADMIN, ServerCommands::info),
+                CommandSpec.of("config|get", -3, ADMIN, (args, session) -> configGet(args)));
+    }
+
+    /** Returns COMMAND and its subcommands, which describe the given commands. */
+    static List<CommandSpec> introspection(Collection<CommandSpec> known) {
+        long count = known.stream().filter(spec -> !isSub(spec)).count();
+        Reply list =
+                new Reply.Array(
+                        known.stream()
+                                .filter(spec -> !isSub(spec))
+                                .map(ServerCommands::describe)
+                                .toList());
+        return List.of(
+                CommandSpec.of("command", -1, ADMIN, (args, session) -> new Step.Immediate(list)),
+                CommandSpec.of(
+                        "command|count",
+                        2,
+                        ADMIN,
+                        (args, session) -> new Step.Immediate(Reply.of(count))),
+                // redis-cli requests this at startup for its hints, and accepts an empty list.
+                CommandSpec.of(
+                        "command|docs",
+                        -2,
+                        ADMIN,
+                        (args, session) -> new Step.Immediate(new Reply.Array(List.of()))));
+    }
+
+    private static boolean isSub(CommandSpec spec) {
+        return spec.name().indexOf('|') >= 0;
+    }
+
+    private static Reply describe(CommandSpec spec) {
+        return new Reply.Array(
+                List.of(
+                        Reply.bulk(spec.name()),
+                        Reply.of(spec.arity()),
+                        new Reply.Array(spec.flags().stream().map(Reply.Status::new).toList()),
+                        Reply.of(spec.firstKey()),
+                        Reply.of(spec.lastKey()),
+                        Reply.of(spec.keyStep())));
+    }
+
+    private static Step info(Arguments args, ClientSession session) {
+        List<String> sections = new ArrayList<>();
+        for (int i = 1; i < args.size(); i++) {
+            sections.add(args.lower(i));
+        }
+        return new Step.Immediate(Reply.bulk(InfoReport.text(session.serverContext(), sections)));
+    }
+
+    private static Step configGet(Arguments args) {
+        Map<String, String> found = new TreeMap<>();
+        int patternBytes = 0;
+        for (int i = 2; i < args.size(); i++) {
+            patternBytes += args.bytes(i).size();
+            if (patternBytes > MAX_PATTERN_BYTES) {
+                throw new CommandException(
+                        "ERR CONFIG GET patterns exceed maximum allowed size ("
+                                + MAX_PATTERN_BYTES
+                                + " bytes in total)");
+            }
+            Glob glob = new Glob(Payload.of(args.lower(i)));
+            SETTINGS.forEach(
+                    (name, value) -> {
+                        if (glob.matches(Payload.of(name))) {
+                            found.put(name, value);
+                        }
+                    });
+        }
+        List<Reply> pairs = new ArrayList<>();
+        found.forEach(
+                (name, value) -> {
+                    pairs.add(Reply.bulk(name));
+                    pairs.add(Reply.bulk(value));
+                });
+        return new Step.Immediate(new Reply.Array(pairs));
+    }
+}

@@ -1,0 +1,85 @@
+package dev.lockstep.examples.kv.command;
+
+import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.protocol.RequestMemory;
+import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.spi.Clock;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** The state shared by all connections of a server. Thread-safe. */
+public final class ServerContext {
+    private final RaftGroup group;
+    private final KvStore store;
+    private final Clock clock;
+    private volatile int port;
+    private final long startedNanos;
+    private final AtomicInteger clients = new AtomicInteger();
+    private final AtomicLong connections = new AtomicLong();
+    private final AtomicLong commands = new AtomicLong();
+    private final RequestMemory requests;
+    private final ReplyMemory replies;
+
+    public ServerContext(
+            RaftGroup group,
+            KvStore store,
+            Clock clock,
+            RequestMemory requests,
+            ReplyMemory replies) {
+        this.requests = requests;
+        this.replies = replies;
+        this.group = group;
+        this.store = store;
+        this.clock = clock;
+        this.startedNanos = clock.nanoTime();
+    }
+
+    public RaftGroup group() {
+        return group;
+    }
+
+    public KvStore store() {
+        return store;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public void setPort(int chosen) {
+        port = chosen;
+    }
+
+    /** Returns the listen port, or 0 until it is bound. */
+    int port() {
+        return port;
+    }
+
+    long uptimeSeconds() {
+        return (clock.nanoTime() - startedNanos) / 1_000_000_000L;
+    }
+
+    /** Returns the counter of currently connected clients. */
+    public AtomicInteger clients() {
+        return clients;
+    }
+
+    /** Returns the counter of connections accepted since startup. */
+    public AtomicLong connections() {
+        return connections;
+    }
+
+    /** Returns the counter of commands processed since startup. */
+    public AtomicLong commands() {
+        return commands;
+    }
+
+    public RequestMemory requests() {
+        return requests;
+    }
+
+    public ReplyMemory replies() {
+        return replies;
+    }
+}

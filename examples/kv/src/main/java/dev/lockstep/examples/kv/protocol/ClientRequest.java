@@ -1,0 +1,44 @@
+package dev.lockstep.examples.kv.protocol;
+
+/**
+ * A decoded request or decoding error. Both are queued, so that replies keep the order of the
+ * input.
+ */
+public sealed interface ClientRequest {
+    /** Returns the approximate size in the log. */
+    int logBytes();
+
+    /** Returns the memory used while queued. */
+    default long memoryBytes() {
+        return logBytes();
+    }
+
+    /** A complete request. */
+    record Command(Arguments args) implements ClientRequest {
+        @Override
+        public int logBytes() {
+            return args.logBytes();
+        }
+
+        @Override
+        public long memoryBytes() {
+            return args.memoryBytes();
+        }
+    }
+
+    /** A request discarded because of a size or memory limit. The connection stays open. */
+    record Rejected(String error) implements ClientRequest {
+        @Override
+        public int logBytes() {
+            return error.length();
+        }
+    }
+
+    /** A protocol error. Later input cannot be decoded, so the connection is closed. */
+    record ProtocolError(String error) implements ClientRequest {
+        @Override
+        public int logBytes() {
+            return error.length();
+        }
+    }
+}

@@ -1,0 +1,310 @@
+package dev.lockstep.examples.kv.server;
+
+import dev.lockstep.examples.kv.command.ClientSession;
+import dev.lockstep.examples.kv.command.CommandTable;
+import dev.lockstep.examples.kv.command.Step;
+import dev.lockstep.examples.kv.protocol.ClientRequest;
+import dev.lockstep.examples.kv.protocol.ErrorReplies;
+import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.protocol.RequestMemory;
+import dev.lockstep.examples.kv.store.Reply;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.util.ReferenceCountUtil;
+import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes one client's requests and replies to them in arrival order.
+ *
+ * <p>Redis clients pipeline requests and rely on that order: a GET sees the SET before it.
+ * Concurrent proposals can be reordered by a leader change or a retry, so a connection has at most
+ * one in flight. Requests that arrived together, up to a limit, form one log entry and are applied
+ * in sequence; later requests wait for the next batch. A long pipeline therefore needs few entries,
+ * and a client that waits for each reply sees no extra latency. Reads mixed with writes go into the
+ * same entry and see the writes before them. A batch of only reads is one linearizable read, which
+ * normally needs no entry.
+ *
+ * <p>All methods run on the connection's event loop.
+ */
+final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
+    private static final Logger log = LoggerFactory.getLogger(Connection.class);
+
+    /** Backpressure limit: the socket is not read while this many request bytes are queued. */
+    private static final int MAX_WAITING_BYTES = 1024 * 1024;
+
+    private static final int SMALL_BYTES = 4 * 1024;
+
+    private static final int MAX_BATCH_REQUESTS = 1024;
+
+    private final CommandTable table;
+    private final ReplicatedStore store;
+    private final ClientSession session;
+    private final int maxBatchBytes;
+    private final ArrayDeque<ClientRequest> waiting = new ArrayDeque<>();
+    private final RequestMemory.Share share;
+    private final ReplyMemory replies;
+    private long waitingBytes;
+
+    /** Reply bytes not yet written to the socket. */
+    private long unsentBytes;
+
+    private @Nullable PipelineBatch batch;
+
+    /** Whether the current batch is waiting for a result. */
+    private boolean inFlight;
+
+    /** Set after a protocol error. The decoders keep running, but their output is ignored. */
+    private boolean broken;
+
+    private boolean closing;
+
+    Connection(
+            CommandTable table, ReplicatedStore store, ClientSession session, int maxBatchBytes) {
+        this.table = table;
+        this.store = store;
+        this.session = session;
+        this.share = session.serverContext().requests().new Share();
+        this.replies = session.serverContext().replies();
+        this.maxBatchBytes = maxBatchBytes;
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, ClientRequest request) {
+        if (!broken && !closing) {
+            // Accept one small request at a time even when memory is full, so that operators can
+            // still run commands.
+            boolean hasCapacity =
+                    !session.serverContext().requests().isFull()
+                            || (waiting.isEmpty() && request.memoryBytes() <= SMALL_BYTES);
+            ClientRequest accepted =
+                    hasCapacity || !(request instanceof ClientRequest.Command)
+                            ? request
+                            : new ClientRequest.Rejected(RequestMemory.FULL);
+            waiting.add(accepted);
+            waitingBytes += accepted.memoryBytes();
+            broken = request instanceof ClientRequest.ProtocolError;
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        advance(context);
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        advance(context);
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        closing = true;
+        session.close();
+        waiting.clear();
+        share.set(0);
+    }
+
+    /**
+     * Processes batches until one is in flight or the client must first read its replies. Then
+     * pauses or resumes reading from the socket.
+     */
+    private void advance(ChannelHandlerContext context) {
+        while (!inFlight && !closing && context.channel().isWritable() && hasReplyBudget()) {
+            PipelineBatch current = batch;
+            if (current != null) {
+                submit(context, current);
+            } else if (!waiting.isEmpty()) {
+                PipelineBatch next = nextBatch();
+                batch = next;
+                write(context, next, 0, out -> next.writeReplies(List.of(), out));
+            } else {
+                break;
+            }
+        }
+        context.flush();
+        share.set(closing ? 0 : waitingBytes);
+        boolean hasCapacity = waitingBytes < MAX_WAITING_BYTES && context.channel().isWritable();
+        if (!closing && context.channel().config().isAutoRead() != hasCapacity) {
+            context.channel().config().setAutoRead(hasCapacity);
+        }
+    }
+
+    /**
+     * While reply memory is full, a client gets more replies only after it has read the previous
+     * ones.
+     */
+    private boolean hasReplyBudget() {
+        return unsentBytes == 0 || !replies.isFull();
+    }
+
+    private PipelineBatch nextBatch() {
+        PipelineBatch next = new PipelineBatch();
+        int bytes = 0;
+        long answerBytes = 0;
+        while (!waiting.isEmpty() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
+            int weight = waiting.element().logBytes();
+            if (next.size() > 0 && bytes + weight > maxBatchBytes) {
+                break;
+            }
+            bytes += weight;
+            ClientRequest request = waiting.remove();
+            waitingBytes -= request.memoryBytes();
+            Step step = stepOf(request);
+            if (step instanceof Step.Immediate known) {
+                answerBytes += known.reply().maxBytes();
+                step = replies.fits(answerBytes) ? step : Step.error(ReplyMemory.FULL);
+            }
+            next.add(step);
+        }
+        session.serverContext().commands().addAndGet(next.size());
+        return next;
+    }
+
+    private Step stepOf(ClientRequest request) {
+        if (request instanceof ClientRequest.Command command) {
+            return table.parse(command.args(), session);
+        }
+        if (request instanceof ClientRequest.Rejected refused) {
+            return Step.error(refused.error());
+        }
+        return new Step.Close(Reply.failure(((ClientRequest.ProtocolError) request).error()));
+    }
+
+    /**
+     * Executes the batch's remaining steps and writes the replies, which may cover only some of
+     * them.
+     */
+    @SuppressWarnings("FutureReturnValueIgnored") // fails only after the event loop stops
+    private void submit(ChannelHandlerContext context, PipelineBatch current) {
+        inFlight = true;
+        current.submit(store, session)
+                .whenCompleteAsync(
+                        (reserved, failure) -> {
+                            inFlight = false;
+                            try {
+                                if (failure == null) {
+                                    write(
+                                            context,
+                                            current,
+                                            reserved.bytes(),
+                                            out -> current.writeReplies(reserved.replies(), out));
+                                } else {
+                                    String error = ErrorReplies.of(failure);
+                                    write(context, current, 0, out -> current.fail(error, out));
+                                }
+                                advance(context);
+                            } catch (RuntimeException | Error e) {
+                                exceptionCaught(context, e); // the future would hide it
+                            }
+                        },
+                        context.executor());
+    }
+
+    /**
+     * Writes replies and finishes the batch if they are its last.
+     *
+     * @param reservedBytes the bytes already reserved in {@link #replies}
+     */
+    private void write(
+            ChannelHandlerContext context,
+            PipelineBatch current,
+            long reservedBytes,
+            Consumer<ByteBuf> answers) {
+        ByteBuf out = null;
+        try {
+            out = context.alloc().buffer();
+            answers.accept(out);
+        } catch (RuntimeException | OutOfMemoryError e) {
+            ReferenceCountUtil.release(out);
+            replies.add(-reservedBytes);
+            exceptionCaught(context, e);
+            return;
+        }
+        // Writing can re-enter advance, so update the state first.
+        boolean isLast = current.isAnswered() && current.endsConnection();
+        if (current.isAnswered()) {
+            batch = null;
+        }
+        if (isLast) {
+            closing = true;
+            waiting.clear();
+            context.channel().config().setAutoRead(false);
+        }
+        long bytes = out.readableBytes();
+        if (bytes == 0 && !isLast) {
+            out.release();
+            return;
+        }
+        replies.add(bytes - reservedBytes);
+        unsentBytes += bytes;
+        ChannelFuture sending = context.write(out).addListener(done -> sent(context, done, bytes));
+        if (isLast) {
+            sending.addListener(ChannelFutureListener.CLOSE);
+        }
+    }
+
+    private void sent(ChannelHandlerContext context, Future<?> sending, long bytes) {
+        replies.add(-bytes);
+        unsentBytes -= bytes;
+        if (!sending.isSuccess()) {
+            exceptionCaught(context, sending.cause());
+        } else if (unsentBytes == 0) {
+            advance(context);
+        }
+    }
+
+    /**
+     * Disconnects a client that has stopped reading: it is either dead or holding memory that
+     * others need.
+     */
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
+        // The first idle event fires even if the write has made progress.
+        if (event instanceof IdleStateEvent idle
+                && !idle.isFirst()
+                && unsent != null
+                && unsent.totalPendingWriteBytes() > 0) {
+            log.info("Disconnecting client {}: it is not reading its replies", session.id());
+            context.close();
+        }
+    }
+
+    @Override
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (closing) {
+            return;
+        }
+        if (cause instanceof DecoderException && cause.getCause() != null) {
+            channelRead0(
+                    context,
+                    new ClientRequest.ProtocolError(
+                            "ERR Protocol error: " + cause.getCause().getMessage()));
+            advance(context);
+            return;
+        }
+        if (!(cause instanceof IOException)) {
+            log.warn(
+                    "Closing the connection of client {} after an unexpected error",
+                    session.id(),
+                    cause);
+        }
+        closing = true; // the batch may have taken effect, so it must not be retried
+        context.close();
+    }
+}

@@ -1,0 +1,134 @@
+package dev.lockstep.examples.kv.server;
+
+import dev.lockstep.examples.kv.command.ClientSession;
+import dev.lockstep.examples.kv.command.Step;
+import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.store.Operation;
+import dev.lockstep.examples.kv.store.Read;
+import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.examples.kv.store.WireWriter;
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The requests of one connection that are in flight together, and how many of them have been
+ * answered.
+ *
+ * <p>A deferred step, or one that closes the connection, is always the last in its batch.
+ */
+final class PipelineBatch {
+    private final List<Step> steps = new ArrayList<>();
+    private int answered;
+
+    /**
+     * Whether the batch was submitted before. It is submitted again only if some operations got no
+     * reply.
+     */
+    private boolean submitted;
+
+    void add(Step step) {
+        steps.add(step);
+    }
+
+    int size() {
+        return steps.size();
+    }
+
+    boolean isClosed() {
+        return !steps.isEmpty()
+                && (last() instanceof Step.Deferred || last() instanceof Step.Close);
+    }
+
+    boolean isAnswered() {
+        return answered == steps.size();
+    }
+
+    boolean endsConnection() {
+        return !steps.isEmpty() && last() instanceof Step.Close;
+    }
+
+    private Step last() {
+        return steps.get(steps.size() - 1);
+    }
+
+    /**
+     * Appends all available replies in request order.
+     *
+     * @param replies the result of the last {@link #submit}; operations without a reply are
+     *     submitted again
+     */
+    void writeReplies(List<ByteBuffer> replies, ByteBuf out) {
+        Iterator<ByteBuffer> next = replies.iterator();
+        while (answered < steps.size()) {
+            Step step = steps.get(answered);
+            if (step instanceof Step.Immediate known) {
+                append(known.reply(), out);
+            } else if (step instanceof Step.Close closing) {
+                append(closing.reply(), out);
+            } else if (next.hasNext()) {
+                out.writeBytes(next.next());
+            } else {
+                return;
+            }
+            answered++;
+        }
+    }
+
+    /** Submits the remaining operations or, if none remain, the deferred step. */
+    CompletableFuture<ReplyMemory.Reservation> submit(
+            ReplicatedStore store, ClientSession session) {
+        ReplyMemory memory = session.serverContext().replies();
+        List<Operation> operations = nextOperations();
+        if (operations.isEmpty() && last() instanceof Step.Deferred later) {
+            return later.query()
+                    .get()
+                    .thenApply(reply -> memory.reserve(List.of(encoded(reply)), false));
+        }
+        boolean writes = !operations.stream().allMatch(Read.class::isInstance);
+        return store.run(operations, session).thenApply(replies -> memory.reserve(replies, writes));
+    }
+
+    /**
+     * Returns the remaining operations. If the previous attempt stopped at a read, returns only the
+     * leading reads, because a query has a higher reply limit.
+     */
+    private List<Operation> nextOperations() {
+        boolean onlyReads =
+                submitted
+                        && steps.get(answered) instanceof Step.Run next
+                        && next.operation() instanceof Read;
+        List<Operation> operations = new ArrayList<>();
+        for (Step step : steps.subList(answered, steps.size())) {
+            if (step instanceof Step.Run run) {
+                if (onlyReads && !(run.operation() instanceof Read)) {
+                    break;
+                }
+                operations.add(run.operation());
+            }
+        }
+        submitted = true;
+        return operations;
+    }
+
+    /** Replies with the error to every step that has no reply yet. */
+    void fail(String error, ByteBuf out) {
+        writeReplies(List.of(), out);
+        while (!isAnswered()) {
+            writeReplies(List.of(encoded(Reply.failure(error))), out);
+        }
+    }
+
+    private static ByteBuffer encoded(Reply reply) {
+        WireWriter out = new WireWriter();
+        reply.writeTo(out);
+        return out.toPayload().asByteBuffer();
+    }
+
+    private static void append(Reply reply, ByteBuf out) {
+        out.writeBytes(encoded(reply));
+    }
+}

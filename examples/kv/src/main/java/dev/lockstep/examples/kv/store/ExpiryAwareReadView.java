@@ -1,0 +1,56 @@
+package dev.lockstep.examples.kv.store;
+
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keyspace as seen by a query, which has no log timestamp of its own.
+ *
+ * <p>The keyspace is correct as of log time, but log time does not advance in an idle cluster, so
+ * an expired key would stay visible forever. The reader therefore supplies its own clock. If time
+ * could change the result (a key has expired by that clock, or the result is a time to live),
+ * {@link #needsLog} becomes true. The read must then be repeated through the log, where the
+ * leader's timestamp decides for all replicas.
+ *
+ * <p>The reader's clock has no other effect. A wrong clock costs a log entry, or keeps a key
+ * visible until log time advances; it never gives two readers inconsistent results.
+ */
+final class ExpiryAwareReadView implements ReadView {
+    private final Keyspace space;
+    private final long readerMillis;
+    private boolean needsLog;
+
+    ExpiryAwareReadView(Keyspace space, long readerMillis) {
+        this.space = space;
+        this.readerMillis = readerMillis;
+    }
+
+    boolean needsLog() {
+        return needsLog;
+    }
+
+    @Override
+    public @Nullable StoredValue find(Key key) {
+        StoredValue found = space.find(key);
+        needsLog |= found != null && found.deadlineMillis() <= readerMillis;
+        return found;
+    }
+
+    @Override
+    public int size() {
+        needsLog |= space.earliestDeadlineMillis() <= readerMillis;
+        return space.size();
+    }
+
+    @Override
+    public NavigableMap<Key, StoredValue> from(long hash) {
+        needsLog |= space.earliestDeadlineMillis() <= readerMillis;
+        return space.from(hash);
+    }
+
+    @Override
+    public long nowMillis() {
+        needsLog = true;
+        return space.nowMillis();
+    }
+}

@@ -1,0 +1,410 @@
+package dev.lockstep.examples.kv.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.lockstep.examples.kv.demo.RespClient;
+import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.protocol.RequestMemory;
+import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import io.netty.channel.epoll.Epoll;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class KvServerTest {
+    private TestServer server;
+    private RespClient client;
+
+    @BeforeEach
+    void start() throws IOException {
+        server = new TestServer();
+        client = server.connect();
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        client.close();
+        server.close();
+    }
+
+    @Test
+    void aPipelineIsAnsweredInOrderAndTakesFewEntries() throws IOException {
+        int count = 5000;
+        for (int i = 0; i < count; i++) {
+            client.send("SET", "k", "v" + i);
+            client.send(i % 3 == 0 ? new String[] {"GET", "k"} : new String[] {"ECHO", "v" + i});
+        }
+        for (int i = 0; i < count; i++) {
+            assertThat(client.receive()).isEqualTo(Reply.ok());
+            assertThat(client.receive()).isEqualTo(Reply.bulk("v" + i));
+        }
+        assertThat(server.group.log().size()).isLessThan(count / 10);
+    }
+
+    @Test
+    void requestsWaitForTheBatchInFlight() throws IOException {
+        server.group.hold();
+        client.send("SET", "k", "1");
+        client.flush();
+        Awaitility.await().until(server.group::isHoldingSome);
+        client.send("INCR", "k");
+        client.send("PING");
+        server.group.release();
+        assertThat(client.receive()).isEqualTo(Reply.ok());
+        assertThat(client.receive()).isEqualTo(Reply.of(2));
+        assertThat(client.receive()).isEqualTo(new Reply.Status("PONG"));
+    }
+
+    @Test
+    void readsAloneTakeNoEntry() throws IOException {
+        client.call("SET", "k", "v");
+        for (int i = 0; i < 10; i++) {
+            client.send("GET", "k");
+        }
+        for (int i = 0; i < 10; i++) {
+            assertThat(client.receive()).isEqualTo(Reply.bulk("v"));
+        }
+        assertThat(server.group.log()).hasSize(1);
+    }
+
+    @Test
+    void readOfExpiredKeyGoesThroughTheLog() throws IOException {
+        client.call("SET", "k", "v", "PX", "100");
+        server.clock.advance(99);
+        assertThat(client.call("GET", "k")).isEqualTo(Reply.bulk("v"));
+        assertThat(client.call("PTTL", "k")).isEqualTo(Reply.of(1));
+        server.clock.advance(1);
+        assertThat(client.call("GET", "k")).isEqualTo(Reply.nil());
+        assertThat(client.call("DBSIZE")).isEqualTo(Reply.of(0));
+    }
+
+    @Test
+    void aBatchWithTooLargeAnswersIsContinued() throws IOException {
+        client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
+        for (int i = 0; i < 5; i++) {
+            client.send("INCR", "n");
+            client.send("GET", "big");
+        }
+        for (int i = 1; i <= 5; i++) {
+            assertThat(client.receive()).isEqualTo(Reply.of(i));
+            assertThat(client.receive()).isInstanceOf(Reply.Bulk.class);
+        }
+    }
+
+    @Test
+    void largeReadHasTheSameLimitAmongWrites() throws IOException {
+        String[] large = {"MGET", "big", "big", "big", "n"};
+        client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
+        for (int i = 1; i <= 3; i++) {
+            client.send(large);
+            client.send("INCR", "n");
+            client.send("PTTL", "n");
+        }
+        for (int i = 1; i <= 3; i++) {
+            assertThat(lastOf(client.receive()))
+                    .isEqualTo(i == 1 ? Reply.nil() : Reply.bulk("" + (i - 1)));
+            assertThat(client.receive()).isEqualTo(Reply.of(i));
+            assertThat(client.receive()).isEqualTo(Reply.of(-1));
+        }
+    }
+
+    @Test
+    void largeReadOfExpiredKeySucceeds() throws IOException {
+        client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
+        client.call("SET", "k", "v", "PX", "100");
+        server.clock.advance(100);
+        assertThat(lastOf(client.call("MGET", "big", "big", "big", "k"))).isEqualTo(Reply.nil());
+    }
+
+    private static Reply lastOf(Reply many) {
+        List<? extends Reply> all = ((Reply.Array) many).all();
+        return all.get(all.size() - 1);
+    }
+
+    @Test
+    void clientThatDoesNotReadIsThrottledAndDisconnected() throws IOException {
+        try (TestServer impatient = new TestServer(Duration.ofMillis(100));
+                RespClient other = impatient.connect();
+                RespClient deaf = impatient.connect()) {
+            deaf.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
+            for (int i = 0; i < 1024; i++) {
+                deaf.send("GET", "big");
+            }
+            deaf.flush();
+            Awaitility.await().until(() -> countClients(other) == 1);
+            // What the kernel's buffers take, and a little more.
+            assertThat(impatient.group.answeredBytes()).isLessThan(64L * KvStore.MAX_VALUE_BYTES);
+        }
+    }
+
+    @Test
+    void unreadLargeRepliesDoNotStarveOtherClients() throws IOException {
+        client.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
+        String[] large = new String[21];
+        Arrays.fill(large, "big");
+        large[0] = "MGET";
+        long replyBytes = 20L * KvStore.MAX_VALUE_BYTES;
+        try (RespClient slow = server.connect();
+                RespClient deaf = server.connect()) {
+            for (RespClient each : List.of(slow, deaf)) {
+                each.send(large);
+                each.flush();
+            }
+            Awaitility.await().until(() -> server.replies.usedBytes() > 2 * replyBytes);
+            assertThat(client.call(large)).isEqualTo(Reply.failure(ReplyMemory.FULL));
+            assertThat(client.call("GET", "big")).isInstanceOf(Reply.Bulk.class);
+            assertThat(slow.receive()).isInstanceOf(Reply.Array.class);
+            Awaitility.await().until(() -> server.replies.usedBytes() < 2 * replyBytes);
+            assertThat(client.call(large)).isInstanceOf(Reply.Array.class);
+        }
+        Awaitility.await().until(() -> server.replies.usedBytes() == 0);
+    }
+
+    @Test
+    void replyOverBudgetIsRejectedWithTheRightOutcome() throws IOException {
+        String large = "x".repeat(KvStore.MAX_VALUE_BYTES);
+        client.call("SET", "k", large);
+        server.replies.add(TestServer.REPLY_BYTES - 1);
+        assertThat(client.call("GET", "k")).isEqualTo(Reply.failure(ReplyMemory.FULL));
+        assertThat(client.call("ECHO", large)).isEqualTo(Reply.failure(ReplyMemory.FULL));
+        assertThat(((Reply.Failure) client.call("GETSET", "k", "v")).text())
+                .startsWith("OUTCOMEUNKNOWN ");
+        assertThat(client.call("GET", "k")).isEqualTo(Reply.bulk("v"));
+    }
+
+    @Test
+    void pipelineIsAnsweredInPartsWhileMemoryIsFull() throws IOException {
+        server.replies.add(TestServer.REPLY_BYTES);
+        for (int i = 0; i < 5000; i++) {
+            client.send("INCR", "n");
+            client.send("PING");
+        }
+        for (int i = 1; i <= 5000; i++) {
+            assertThat(client.receive()).isEqualTo(Reply.of(i));
+            assertThat(client.receive()).isEqualTo(new Reply.Status("PONG"));
+        }
+    }
+
+    /** As Linux tells of its sockets: the timer 2 is that of the keepalive, in hundredths. */
+    @Test
+    void connectionsUseTcpKeepalive() throws IOException {
+        assumeTrue(Epoll.isAvailable(), "another system has its own times");
+        client.call("PING");
+        Pattern idle =
+                Pattern.compile(":%04X [0-9A-F]+:.{4} 01 .{17} 02:(.{8})".formatted(server.port()));
+        Awaitility.await() // until the answer is acknowledged it is another timer
+                .untilAsserted(
+                        () ->
+                                assertThat(idle.matcher(sockets()).results())
+                                        .singleElement()
+                                        .extracting(found -> Integer.parseInt(found.group(1), 16))
+                                        .satisfies(rest -> assertThat(rest).isBetween(1, 30_000)));
+    }
+
+    private static String sockets() throws IOException {
+        Path ofIpv6 = Path.of("/proc/net/tcp6");
+        return Files.readString(Path.of("/proc/net/tcp"))
+                + (Files.exists(ofIpv6) ? Files.readString(ofIpv6) : "");
+    }
+
+    @Test
+    void incompleteRequestTimesOut() throws IOException {
+        try (TestServer impatient = new TestServer(Duration.ofMillis(100));
+                RespClient idle = impatient.connect()) {
+            List<RespClient> halves = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                RespClient half = impatient.connect();
+                halves.add(half);
+                half.sendRaw("*1\r\n$4\r\nPING\r\n*3\r\n$3\r\nSET\r\n$1048576\r\nx");
+                half.flush();
+            }
+            for (RespClient half : halves) {
+                assertThat(half.receive()).isEqualTo(new Reply.Status("PONG"));
+                assertThatThrownBy(half::receive).isInstanceOf(EOFException.class);
+            }
+            assertThat(idle.call("PING")).isEqualTo(new Reply.Status("PONG"));
+            assertThat(impatient.requests.usedBytes()).isZero();
+        }
+    }
+
+    @Test
+    void slowlySentRequestTimesOut() throws IOException {
+        try (TestServer impatient = new TestServer(Duration.ofMillis(100));
+                RespClient slow = impatient.connect()) {
+            slow.sendRaw("*3\r\n$3\r\nSET\r\n$1048576\r\n");
+            Awaitility.await()
+                    .pollInterval(Duration.ofMillis(10))
+                    .untilAsserted(
+                            () ->
+                                    assertThatThrownBy(
+                                                    () -> {
+                                                        slow.sendRaw("x");
+                                                        slow.flush();
+                                                    })
+                                            .isInstanceOf(IOException.class));
+        }
+    }
+
+    @Test
+    void queuedRequestsAreRejectedWhileMemoryIsFull() throws IOException {
+        RequestMemory.Share others = server.requests.new Share();
+        others.set(16 * 1024 * 1024);
+        client.send("SET", "k", "1");
+        client.send("SET", "k", "2");
+        assertThat(client.receive()).isEqualTo(Reply.ok());
+        assertThat(client.receive()).isEqualTo(Reply.failure(RequestMemory.FULL));
+        assertThat(client.call("SET", "k", "x".repeat(4096)))
+                .as("a larger one, even alone")
+                .isEqualTo(Reply.failure(RequestMemory.FULL));
+        others.set(0);
+        assertThat(client.call("GET", "k")).isEqualTo(Reply.bulk("1"));
+    }
+
+    private static int countClients(RespClient asking) throws IOException {
+        String info = ((Reply.Bulk) asking.call("INFO", "clients")).bytes().asString();
+        return Integer.parseInt(info.replaceAll("(?s).*connected_clients:(\\d+).*", "$1"));
+    }
+
+    @Test
+    void oversizedRequestIsRejectedWithoutDisconnecting() throws IOException {
+        String tooLong = "x".repeat(KvStore.MAX_VALUE_BYTES + 1);
+        assertThat(client.call("SET", "k", tooLong)).isEqualTo(Reply.failure(KvStore.TOO_LONG));
+        String large = "x".repeat(KvStore.MAX_VALUE_BYTES);
+        assertThat(client.call("MSET", "a", large, "b", large))
+                .isEqualTo(
+                        Reply.failure("ERR request exceeds maximum allowed size (2031616 bytes)"));
+        assertThat(client.call("SET", "k", large)).isEqualTo(Reply.ok());
+        assertThat(client.call("STRLEN", "k")).isEqualTo(Reply.of(large.length()));
+        assertThat(client.call("APPEND", "k", "y")).isEqualTo(Reply.failure(KvStore.TOO_LONG));
+    }
+
+    @Test
+    void acceptsInlineCommands() throws IOException {
+        client.sendRaw("SET k \"a b\"\r\n\r\nget k\r\n");
+        assertThat(client.receive()).isEqualTo(Reply.ok());
+        assertThat(client.receive()).isEqualTo(Reply.bulk("a b"));
+    }
+
+    @Test
+    void protocolErrorClosesTheConnection() throws IOException {
+        assertBreaks("SET k \"a\r\n", "ERR Protocol error: unbalanced quotes in request");
+        assertBreaks("*1\r\n:5\r\n", "ERR Protocol error: expected '$'");
+        assertBreaks("*1\r\n$-1\r\n", "ERR Protocol error: invalid bulk length");
+        assertBreaks("*2000000\r\n", "ERR Protocol error: invalid multibulk length");
+        assertBreaks("$4\r\nPING\r\n", "ERR Protocol error: expected '*'");
+        assertBreaks("*1\r\n$x\r\n", null);
+        assertBreaks("*1\r\n$1000000000\r\n", null);
+    }
+
+    @Test
+    void aWebPageCanNotSendCommands() throws IOException {
+        String error = "ERR Protocol error: this is not an HTTP server";
+        String head = "Host: localhost:6379\r\nContent-Length: 13\r\n\r\nSET k v\r\n";
+        assertBreaks("POST / HTTP/1.1\r\n" + head, error);
+        assertBreaks(head, error);
+        assertThat(server.group.log()).isEmpty();
+    }
+
+    private void assertBreaks(String bytes, String error) throws IOException {
+        try (RespClient breaking = server.connect()) {
+            breaking.sendRaw("*1\r\n$4\r\nPING\r\n" + bytes + "*1\r\n$4\r\nPING\r\n");
+            assertThat(breaking.receive()).isEqualTo(new Reply.Status("PONG"));
+            Reply failure = breaking.receive();
+            assertThat(((Reply.Failure) failure).text())
+                    .startsWith(error == null ? "ERR Protocol error: " : error);
+            assertThatThrownBy(breaking::receive).isInstanceOf(EOFException.class);
+        }
+    }
+
+    @Test
+    void quitAnswersAndEndsTheConnection() throws IOException {
+        client.send("SET", "k", "v");
+        client.send("QUIT");
+        client.send("SET", "k", "after");
+        assertThat(client.receive()).isEqualTo(Reply.ok());
+        assertThat(client.receive()).isEqualTo(Reply.ok());
+        assertThatThrownBy(client::receive).isInstanceOf(IOException.class);
+        try (RespClient other = server.connect()) {
+            assertThat(other.call("GET", "k")).isEqualTo(Reply.bulk("v"));
+        }
+    }
+
+    @Test
+    void everyWayToFailHasItsOwnError() throws IOException {
+        assertFails(new OutcomeUnknown("the leader was lost"), "OUTCOMEUNKNOWN ");
+        assertFails(new NotDone(NotDone.Reason.NO_LEADER, "no leader for 10 s"), "CLUSTERDOWN ");
+        assertFails(new Overloaded("64 MiB wait", Duration.ofMillis(10)), "OVERLOADED ");
+        assertFails(new NotDone(NotDone.Reason.REFUSED, "the leader is leaving"), "TRYAGAIN ");
+        assertFails(new NotDone(NotDone.Reason.TOO_LARGE, "above 2 MiB"), "ERR ");
+        assertFails(new IllegalStateException("a bug"), "OUTCOMEUNKNOWN internal error");
+        assertThat(client.call("SET", "k", "v")).isEqualTo(Reply.ok());
+    }
+
+    private void assertFails(RuntimeException failure, String begin) throws IOException {
+        server.group.failNext(failure);
+        client.send("PING");
+        client.send("SET", "k", "v");
+        assertThat(client.receive()).isEqualTo(new Reply.Status("PONG"));
+        assertThat(((Reply.Failure) client.receive()).text()).startsWith(begin);
+    }
+
+    @Test
+    void readsNoMoreFromAClientWhoseRequestsWait() throws Exception {
+        server.group.hold();
+        Thread writer;
+        try (Socket flood = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+            flood.setSoTimeout(2000);
+            byte[] request =
+                    ("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$10000\r\n" + "x".repeat(10_000) + "\r\n")
+                            .getBytes(StandardCharsets.US_ASCII);
+            writer = new Thread(() -> write(flood, request));
+            writer.start();
+            // Nothing is answered, so nothing may be taken for ever; what the kernel holds is some
+            // megabytes.
+            assertThatThrownBy(() -> flood.getInputStream().read())
+                    .isInstanceOf(SocketTimeoutException.class);
+            assertThat(writer.isAlive()).as("64 MB were taken").isTrue();
+        }
+        writer.join();
+    }
+
+    private static void write(Socket flood, byte[] request) {
+        try {
+            for (int i = 0; i < 6400; i++) {
+                flood.getOutputStream().write(request);
+            }
+        } catch (IOException e) {
+            // The test is over.
+        }
+    }
+
+    @Test
+    void reportsPortInUse() {
+        InetSocketAddress taken =
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port());
+        assertThatThrownBy(() -> KvServer.start(server.group, server.store, server.clock, taken))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("the port is in use");
+    }
+}

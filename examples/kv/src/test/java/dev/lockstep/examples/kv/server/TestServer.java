@@ -1,0 +1,54 @@
+package dev.lockstep.examples.kv.server;
+
+import dev.lockstep.examples.kv.demo.RespClient;
+import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.protocol.RequestMemory;
+import dev.lockstep.examples.kv.store.KvStore;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+
+/** A server in this process whose group is a {@link DirectGroup}. */
+final class TestServer implements AutoCloseable {
+    static final int REPLY_BYTES = 64 * 1024 * 1024;
+
+    final ManualClock clock = new ManualClock();
+    final KvStore store = new KvStore();
+    final DirectGroup group = new DirectGroup(store, clock);
+    final RequestMemory requests = new RequestMemory(16 * 1024 * 1024);
+    final ReplyMemory replies = new ReplyMemory(REPLY_BYTES);
+    final KvServer server;
+
+    TestServer() throws IOException {
+        this(Duration.ofMinutes(1));
+    }
+
+    /**
+     * @param timeout for clients that take no answers or don't finish a request
+     */
+    TestServer(Duration timeout) throws IOException {
+        server =
+                KvServer.start(
+                        group,
+                        store,
+                        clock,
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                        timeout,
+                        requests,
+                        replies);
+    }
+
+    int port() {
+        return server.port();
+    }
+
+    RespClient connect() throws IOException {
+        return RespClient.connect(port(), Duration.ofSeconds(10));
+    }
+
+    @Override
+    public void close() {
+        server.close();
+    }
+}

@@ -1,0 +1,207 @@
+package dev.lockstep.raft.storage.tools;
+
+import dev.lockstep.raft.applied.Renumbering;
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the first host of a new cluster from backups, one per group. */
+final class RestoreCommand {
+    /**
+     * The default index offset for a backup without a snapshot, where each skipped index needs a
+     * no-op entry.
+     */
+    static final long DEFAULT_PADDING = 1_000_000;
+
+    private static final long MAX_PADDING = 20_000_000;
+
+    private final Terminal terminal;
+    private final List<Path> files;
+    private final Path into;
+
+    /**
+     * A group's backup and its new positions.
+     *
+     * @param padding the number of no-op entries that raise the index; 0 if the backup has a
+     *     snapshot
+     * @param termFloor the offset added to terms
+     * @param term the last term of the restored log
+     */
+    private record GroupPlan(
+            Path file,
+            BackupReader backup,
+            Renumbering renumbering,
+            long floor,
+            long padding,
+            long termFloor,
+            long term) {
+        static GroupPlan of(Path file, @Nullable Long givenIndex, @Nullable Long givenTerm)
+                throws IOException {
+            BackupReader backup = BackupReader.open(file);
+            boolean jumps = backup.snapshot() != null;
+            long floor =
+                    jumps || givenIndex != null
+                            ? PositionFloor.ofIndex(backup.base().index(), givenIndex)
+                            : DEFAULT_PADDING;
+            long termFloor = PositionFloor.ofTerm(backup.header().term(), givenTerm);
+            if (!jumps && floor > MAX_PADDING) {
+                throw new RefusedException(
+                        file
+                                + " has no snapshot, so raising its index requires "
+                                + floor
+                                + " no-op entries; the limit is "
+                                + MAX_PADDING
+                                + ". Nothing was changed. Restore with a lower --index-floor, "
+                                + "start the cluster without clients, take a snapshot, export "
+                                + "it, and restore that backup with the higher floor.");
+            }
+            Renumbering renumbering =
+                    new Renumbering(backup.base(), jumps ? termFloor : 0, jumps ? floor : 0);
+            long term = Math.addExact(backup.header().term(), termFloor) + 1;
+            return new GroupPlan(
+                    file, backup, renumbering, floor, jumps ? 0 : floor, termFloor, term);
+        }
+
+        BackupHeader header() {
+            return backup.header();
+        }
+
+        long endIndex() {
+            return renumbering.move(header().last()).index() + padding;
+        }
+    }
+
+    RestoreCommand(Terminal terminal, List<Path> files, Path into) {
+        this.terminal = terminal;
+        this.files = files;
+        this.into = into;
+    }
+
+    /**
+     * @param indexFloor the offset to add to indexes, or null for the default
+     * @param termFloor the offset to add to terms, or null for the default
+     */
+    void run(
+            ClusterId cluster,
+            NodeId node,
+            @Nullable Long indexFloor,
+            @Nullable Long termFloor,
+            boolean yes)
+            throws IOException {
+        NewDirectory.check(into);
+        TreeMap<GroupId, GroupPlan> groups = new TreeMap<>();
+        for (Path file : files) {
+            GroupPlan raised = GroupPlan.of(file, indexFloor, termFloor);
+            checkName(cluster, raised.header());
+            GroupPlan other = groups.put(raised.header().group(), raised);
+            if (other != null) {
+                throw new RefusedException(
+                        other.file()
+                                + " and "
+                                + file
+                                + " are both backups of group '"
+                                + raised.header().group()
+                                + "'. Nothing was changed. Specify one backup per group.");
+            }
+        }
+        groups.values().forEach(this::printPlan);
+        terminal.print(
+                "This will restore into %s as cluster %s, with node %s as the only "
+                        + "voter. Every write acknowledged after the backup is lost. The old "
+                        + "cluster's hosts must stay down.",
+                into, cluster, node);
+        terminal.confirm(yes);
+        make(cluster, node, groups);
+        terminal.print(
+                "Created %s. The restore is recorded in its file '%s' and at the end "
+                        + "of each group's log. Start node %s of cluster %s from it, then start"
+                        + " the other hosts from empty directories and add them with "
+                        + "changeMembers.",
+                into, AuditRecord.FILE, node, cluster);
+    }
+
+    private static void checkName(ClusterId cluster, BackupHeader header) throws RefusedException {
+        if (cluster.equals(header.cluster())) {
+            throw new RefusedException(
+                    "the new cluster cannot reuse the name '"
+                            + cluster
+                            + "': old hosts that return would be mistaken for members. Nothing "
+                            + "was changed. Choose a new name.");
+        }
+    }
+
+    private void make(ClusterId cluster, NodeId node, Map<GroupId, GroupPlan> groups)
+            throws IOException {
+        StringBuilder auditTexts = new StringBuilder();
+        try (NewDirectory made = NewDirectory.ofNewCluster(into, cluster, node)) {
+            for (GroupPlan each : groups.values()) {
+                String auditText = auditText(each, cluster, node);
+                LogPosition marker =
+                        new ReplicaCopier(made.store(), each.header().group())
+                                .copyAsNewGroup(
+                                        each.backup(),
+                                        each.renumbering(),
+                                        each.term(),
+                                        0,
+                                        each.padding(),
+                                        AuditRecord.now(auditText).text());
+                auditTexts
+                        .append(auditTexts.isEmpty() ? "" : "; ")
+                        .append(auditText)
+                        .append(" (recorded in entry ")
+                        .append(marker.index() - 1)
+                        .append(")");
+            }
+            made.finish(null, AuditRecord.now(auditTexts.toString()));
+        }
+    }
+
+    private static String auditText(GroupPlan raised, ClusterId cluster, NodeId node) {
+        BackupHeader header = raised.header();
+        return "restored group '"
+                + header.group()
+                + "' of cluster "
+                + header.cluster()
+                + " up to "
+                + header.last()
+                + ", founding "
+                + header.founding()
+                + ", from a backup that node "
+                + header.node()
+                + " made at "
+                + Instant.ofEpochMilli(header.createdMillis())
+                + ", as cluster "
+                + cluster
+                + " with node "
+                + node
+                + " as its only voter; index raised by "
+                + raised.floor()
+                + ", term by "
+                + raised.termFloor();
+    }
+
+    private void printPlan(GroupPlan raised) {
+        BackupHeader header = raised.header();
+        terminal.print(
+                "%s: group '%s' of cluster %s, made at %s by node %s, up to %s",
+                raised.file(),
+                header.group(),
+                header.cluster(),
+                Instant.ofEpochMilli(header.createdMillis()),
+                header.node(),
+                header.last());
+        terminal.print(
+                "  The restored log will end after index %d, and the next term will "
+                        + "be above %d. If the old cluster reached these values, raise "
+                        + "--index-floor or --term-floor.",
+                raised.endIndex(), raised.term());
+    }
+}
