@@ -37,7 +37,7 @@ class DamagedFilesIT {
     private static final long WRITES = 50;
 
     /** A state that can't be restored stops its replica until the next start. */
-    private static final String OPENED_AGAIN = "Opened again, ";
+    private static final String WHEN_REOPENED = "When reopened, ";
 
     /** Small enough for several segments, spare ones and snapshots within seconds. */
     @RegisterExtension
@@ -126,7 +126,8 @@ class DamagedFilesIT {
             assertThat(output)
                     .containsPattern("LOG_GAP|LOG_CORRUPT|SNAPSHOT_CORRUPT")
                     .contains(damage.file().getFileName().toString())
-                    .contains("keep the directory aside, remove this node from its groups and add");
+                    .contains(
+                            "keep this directory elsewhere, remove this node from its groups and add");
             victim.quarantine();
             cluster.start(victim);
             assertThat(victim.awaitFault().fault()).startsWith("AMNESIA");
@@ -143,17 +144,17 @@ class DamagedFilesIT {
         assertThat(status.fault())
                 .containsPattern("^(LOG_GAP|LOG_CORRUPT|SNAPSHOT_CORRUPT)")
                 .matches(damage::isNamedIn, "names what is damaged");
-        if (status.fault().contains(OPENED_AGAIN)) {
+        if (status.fault().contains(WHEN_REOPENED)) {
             victim.process().stop();
             cluster.start(victim);
             return "stopped (" + status.fault() + "); then " + awaitEnd(victim, damage);
         }
         cluster.replace(victim);
-        return "it began anew (" + status.fault() + "); a member again";
+        return "it was reset (" + status.fault() + "); a member again";
     }
 
     private static boolean namesRecoveryStep(String fault) {
-        return fault.contains("begun anew") || fault.contains(OPENED_AGAIN);
+        return fault.contains("was reset with a new incarnation") || fault.contains(WHEN_REOPENED);
     }
 
     private static boolean isHealthy(NodeStatus status) {

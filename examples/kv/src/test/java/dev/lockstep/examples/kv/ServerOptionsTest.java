@@ -37,9 +37,10 @@ class ServerOptionsTest {
                 "--http-bind=no such host");
         assertRefuses(2, "electionTimeout", with("--election-timeout=1"));
         assertRefuses(2, "cluster id may hold", with("--cluster=a b"));
-        assertRefuses(2, "a segment must have a multiple of", with("--segment-bytes=1"));
+        assertRefuses(2, "the segment size must be a multiple of", with("--segment-bytes=1"));
         assertRefuses(2, "snapshotBytes", with("--snapshot-bytes=0"));
-        assertRefuses(2, "so many bytes per second", with("--snapshot-bytes-per-second=-1"));
+        assertRefuses(
+                2, "bytes per second must be positive", with("--snapshot-bytes-per-second=-1"));
         assertRefuses(2, "keptLogBytes", with("--kept-log-bytes=-1"));
         assertRefuses(2, "cacheBytes", with("--cache-bytes=-1"));
     }

@@ -161,7 +161,8 @@ final class BackupReader implements ReplicaData {
                 file
                         + " is not a valid backup: "
                         + what
-                        + ". Nothing was changed. Its contents cannot be trusted; use another backup.");
+                        + ". Nothing was changed. "
+                        + "Its contents cannot be trusted; use another backup.");
     }
 
     /** Reads a file and counts the bytes consumed. */

@@ -268,7 +268,7 @@ class DamagedTest {
         Tool.flip(at("n1").resolve("wal-0000000000000001.log"), 20);
         Result verified = Tool.run("verify", at("n1"));
         assertThat(verified.out())
-                .contains("its header is damaged; what it said is known by its batches");
+                .contains("its header is corrupt, but was reconstructed from its batches");
 
         Result cut = cutAtDamage();
 

@@ -181,7 +181,7 @@ class InspectionTest {
             Tool.flip(at("p").resolve("peers"), i);
             Result damaged = Tool.run("verify", at("p"));
             assertThat(damaged.exit()).as("byte %d", i).isEqualTo(1);
-            assertThat(damaged.out()).contains("No vote and no entry is lost by that");
+            assertThat(damaged.out()).contains("No votes or entries are lost");
             assertThat(Tool.run("inspect", at("p")).out())
                     .contains("cannot read the peer boot records");
             Files.write(at("p").resolve("peers"), bytes);
