@@ -14,19 +14,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the entries of the term's leader into this log, and acknowledges them once they are durable
- * (§3.5).
+ * Appends the current leader's entries to a follower's log and acknowledges them once they are durable (§3.5).
  */
 final class Acceptance {
     private final RaftCore core;
 
     /**
-     * Up to here this log is known to equal that of the term's leader. The own tail beyond it may
-     * conflict, so it is neither committed nor acknowledged, whatever the leader's commit index is.
+     * The last index known to match the current leader's log. Later entries may conflict, so they are neither committed nor acknowledged, whatever the leader's commit index is.
      */
     private long verified;
 
-    /** Who waits for an acknowledgement of all that is verified; null when nobody does. */
+    /**
+     * The leader that is owed an acknowledgement, or null.
+     */
     private @Nullable ReplicaId acknowledgeTo;
 
     Acceptance(RaftCore core) {
@@ -53,7 +53,9 @@ final class Acceptance {
         acknowledgeTo = from;
     }
 
-    /** Up to where an append is in this log, of which only a part may have been taken. */
+    /**
+     * Returns the last index of the append that is in this log; a full disk may have cut it short.
+     */
     private long agreed(AppendEntries append) {
         long last = append.lastIndex();
         for (int i = append.entries().size() - 1;
@@ -67,14 +69,13 @@ final class Acceptance {
     }
 
     /**
-     * Adds what is missing. Entries that are here already stay, so a delayed append drops nothing
-     * (§3.5). While the disk is full nothing is added: the leader sends it again.
+     * Appends the missing entries and returns false if the replica halted. Matching entries stay, so a delayed append truncates nothing (§3.5). While the disk is full nothing is appended, and the leader retries.
      */
     private boolean take(List<Entry> entries) {
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             if (entry.index() <= core.log.base().index()) {
-                continue; // compacted, so committed, so the same
+                continue; // compacted entries are committed, so they match
             }
             if (core.log.termAt(entry.index()) == entry.term()) {
                 continue;
@@ -98,8 +99,8 @@ final class Acceptance {
     }
 
     /**
-     * What this log holds of the leader's is committed up to its snapshot, so nothing needs to be
-     * fetched; or up to where the leader's log begins, so that can go on from here; else it is.
+     * Acknowledges a snapshot offer if this log already covers the snapshot, or is committed up to the start of the leader's log.
+     * @return false if the snapshot must be fetched
      */
     void onInstallSnapshot(ReplicaId from, InstallSnapshot offer) {
         LogPosition position = offer.position();
@@ -121,7 +122,9 @@ final class Acceptance {
         return !core.snapshots.isNeeded(position) || (core.log.holds(position) && isSound);
     }
 
-    /** The same without the state, for a witness; {@link Snapshots} makes it durable first. */
+    /**
+     * Like {@link #onInstallSnapshot}, for the position-only offer that a witness receives.
+     */
     void onInstallPosition(ReplicaId from, SnapshotMeta meta) {
         LogPosition position = meta.position();
         if (needsNothingUpTo(position)) {
@@ -134,8 +137,7 @@ final class Acceptance {
     }
 
     /**
-     * Whoever acknowledges an entry holds it as its kind of replica does: a full one with its
-     * payload, a witness without, or the leader would count on what isn't there.
+     * Halts unless the entry suits this kind of replica: with its payload for a full replica, without it for a witness. Otherwise the leader would count a copy that does not exist.
      */
     private boolean isOfOwnKind(Entry entry) {
         boolean ofWitnesses = entry.kind() == EntryKind.POSITION;
@@ -147,11 +149,9 @@ final class Acceptance {
                             Fault.Code.BUG,
                             core.self
                                     + (ofWitnesses
-                                            ? " is a full replica, and was sent only the position of "
-                                            : " is a witness, and was sent the whole of ")
-                                    + entry.position()
-                                    + ". It has stopped before that entry and acknowledged nothing of it; nothing that it"
-                                    + " holds is lost. Please report it with the log of its leader."));
+                                            ? " is a full replica but received only the position " + "of entry "
+                                            : " is a witness but received the payload of entry ")
+                                    + entry.position() + ". The replica stopped without acknowledging that " + "entry, and no data is lost. Please report this bug" + " with the leader's log."));
         }
         return own;
     }
@@ -162,18 +162,14 @@ final class Acceptance {
             core.halt(
                     new Fault(
                             Fault.Code.INCOMPATIBLE_VERSION,
-                            core.self
-                                    + " can't read the configuration in entry "
-                                    + configuration.position()
-                                    + ": "
-                                    + refusal
-                                    + ". Without it this replica doesn't know who votes, so it has stopped before that entry;"
-                                    + " nothing that it holds is lost. Run the version that its leader runs."));
+                            core.self + " cannot read the configuration in entry " + configuration.position() + ": " + refusal + ". The replica cannot determine the voters, so it stopped" + " before that entry. No data is lost. Run the same " + "version as the leader."));
         }
         return refusal == null;
     }
 
-    /** A snapshot was installed, which only the leader's log can go on from. */
+    /**
+     * Records an installed snapshot, which is committed and so matches the leader's log.
+     */
     void installed(long index) {
         verified = Math.max(verified, index);
         acknowledgeTo = core.leader();
@@ -184,10 +180,7 @@ final class Acceptance {
     }
 
     /**
-     * Takes over the leader's commit index as far as this log is known to be the leader's. An entry
-     * of the leader's own term is the leader's, and so is all before it; this tells a follower that
-     * verified nothing, since it was reopened or campaigned, what is committed while the leader has
-     * nothing to send.
+     * Adopts the leader's commit index as far as this log is known to match. An entry of the current term proves a match up to its index. This lets a follower that has verified nothing, after a restart or a campaign, learn the commit index from an idle leader.
      */
     void commitTo(long index) {
         boolean ours = core.log.termAt(index) == core.term();
@@ -198,7 +191,9 @@ final class Acceptance {
         return acknowledgeTo == null;
     }
 
-    /** All at once that came since the last drain. */
+    /**
+     * Sends one acknowledgement for all appends since the last drain.
+     */
     void acknowledge() {
         if (acknowledgeTo != null) {
             core.outbox.sendDurably(

@@ -1,24 +1,28 @@
 package dev.lockstep.raft.core;
 
 /**
- * How long a follower takes to answer, so that who is only busy isn't sent everything again, which
- * would make it busier. As TCP does (RFC 6298): an answer to what was sent twice tells nothing, and
- * until one comes to what was sent once, the patience is doubled.
+ * Estimates how long to wait for a follower's response before retransmitting, so that a busy follower is not given more load. As in TCP (RFC 6298), a response to a retransmission is not sampled, and the timeout doubles until there is a valid sample.
  */
 final class AnswerTime {
     private static final int MOST_DOUBLINGS = 3;
 
-    /** The longest lately. */
+    /**
+     * A decaying maximum of recent response times.
+     */
     private long longestNanos;
 
-    /** Since when an answer is awaited; meaningful while one is. */
+    /**
+     * When the current wait began; valid while {@code isAwaited}.
+     */
     private long askedNanos;
 
     private boolean isAwaited;
     private boolean wasAskedAgain;
     private int doublings;
 
-    /** Something was sent, and nothing else is on its way. */
+    /**
+     * Starts a sample unless one is running.
+     */
     void asked(long nowNanos) {
         if (!isAwaited) {
             isAwaited = true;
@@ -31,12 +35,16 @@ final class AnswerTime {
         doublings = Math.min(doublings + 1, MOST_DOUBLINGS);
     }
 
-    /** Nothing is on its way any more that could be answered late. */
+    /**
+     * Discards the running sample: nothing is in flight any more.
+     */
     void forget() {
         isAwaited = false;
     }
 
-    /** It may be another process: what is known of the last one says nothing. */
+    /**
+     * Discards the estimate, because the peer may have restarted.
+     */
     void beginAnew() {
         longestNanos = 0;
         isAwaited = false;
@@ -45,7 +53,8 @@ final class AnswerTime {
     }
 
     /**
-     * @param awaitsMore whether more is on its way
+     * Records a response.
+     * @param awaitsMore whether more messages are in flight
      */
     void answered(long nowNanos, boolean awaitsMore) {
         if (isAwaited && !wasAskedAgain) {
@@ -58,9 +67,8 @@ final class AnswerTime {
     }
 
     /**
-     * How long to wait for an answer.
-     *
-     * @param leastNanos of one that answers at once
+     * Returns how long to wait for a response.
+     * @param leastNanos the timeout for a follower that responds immediately
      */
     long patienceNanos(long leastNanos) {
         long usual = Math.max(leastNanos, 2 * longestNanos);

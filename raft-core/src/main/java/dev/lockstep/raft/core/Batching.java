@@ -3,13 +3,12 @@ package dev.lockstep.raft.core;
 import dev.lockstep.raft.model.RaftOptions;
 
 /**
- * When an append is large enough to leave. With little on its way anything is, so that a lone
- * command waits for nobody. The more is unanswered, the fuller the next append must be: a deep
- * pipeline then carries full batches instead of many small ones, each of which would cost the
- * follower a write and a sync. What is held back leaves with the next acknowledgement.
+ * Decides whether an append is large enough to send. With few messages in flight any size is, so a single command is not delayed. The minimum grows with the number in flight, so a deep pipeline carries full batches rather than small ones that each cost the follower a write and a sync. Deferred entries are sent after the next acknowledgement.
  */
 final class Batching {
-    /** So many unanswered appends may be of any size. */
+    /**
+     * The number of in-flight appends that may have any size.
+     */
     static final int FREE_MESSAGES = 4;
 
     private Batching() {}

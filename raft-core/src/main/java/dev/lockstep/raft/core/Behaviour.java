@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica does in one role; a new one for each time that the role is taken up. */
+/**
+ * The state and event handlers of one role. Each role transition creates a new instance.
+ */
 abstract sealed class Behaviour permits FoundingRole, Follower, Candidate, Leader {
     final RaftCore core;
 
@@ -28,60 +30,73 @@ abstract sealed class Behaviour permits FoundingRole, Follower, Candidate, Leade
 
     abstract Role role();
 
-    /** When {@link #onDeadline} is due. */
+    /**
+     * Returns when {@link #onDeadline} is due.
+     */
     abstract long deadlineNanos();
 
     abstract void onDeadline();
 
-    /** The leaders of this host send their heartbeats. */
+    /**
+     * Called when all leaders on this host send their heartbeats together.
+     */
     void onBeat() {}
 
-    /** Whether it waits for no time, since all agree and trust that who leads will go on. */
+    /**
+     * Returns whether the replica is quiescent and runs no timers.
+     */
     boolean isAsleep() {
         return false;
     }
 
-    /** Whether it leads in its sleep, and those of that host didn't agree to it. */
+    /**
+     * Returns whether this is a quiescent leader whose follower on the host did not agree to quiesce.
+     */
     boolean sleepsWithout(NodeId host) {
         return false;
     }
 
     /**
-     * Up to where, at the most to {@code index}, nobody will be sent this log's entries as far as
-     * is known now.
+     * Returns the highest index, at most {@code index}, up to which no live follower needs entries.
      */
     long heldByAll(long index) {
         return index;
     }
 
-    /** Whether it could go on leading with those hosts; who doesn't lead doesn't ask. */
+    /**
+     * Returns whether a leader has a quorum on these hosts; true in other roles.
+     */
     boolean reachesQuorum(Predicate<NodeId> hosts) {
         return true;
     }
 
     /**
-     * The group is used, so whoever sleeps wakes.
-     *
-     * @param by whose message it is; null when it is none
-     * @param byClient whether a client asks for something
+     * Ends quiescence because the group is in use.
+     * @param by the sender, or null if the activity is not a message
+     * @param byClient whether the activity is a client request
      */
     void onUse(@Nullable ReplicaId by, boolean byClient) {}
 
-    /** Somebody's host isn't there any more, or says that it doesn't lead this group. */
+    /**
+     * Called when a host appears to have failed, or reports that it does not lead this group.
+     */
     void onSuspected(NodeId host) {}
 
-    /** A message of the current term, or one that is outside of terms. */
+    /**
+     * Handles a message of the current term, or one to which terms do not apply.
+     */
     abstract void onMessage(ReplicaId from, Message message);
 
-    /** Who can't append says so, and nothing was done. */
+    /**
+     * Handles a proposal; refuses it by default.
+     */
     void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
         core.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.NO_LEADER));
     }
 
     /**
-     * Who can't confirm a leader says so, to the client of this host or to the replica that asked.
-     *
-     * @param byLease whether a leader that has a lease may answer at once
+     * Handles a local or forwarded read; refuses it by default.
+     * @param byLease whether a leader with a lease may respond immediately
      */
     void onRead(Ticket ticket, boolean byLease) {
         if (ticket.origin() == null) {
@@ -107,7 +122,9 @@ abstract sealed class Behaviour permits FoundingRole, Follower, Candidate, Leade
         core.outbox.add(new Effect.ChangeRefused(id, notLeading(), true));
     }
 
-    /** Who asks is told of the founding; a complete one has nothing to learn from an answer. */
+    /**
+     * Replies to a bootstrap query, and records a non-member that belongs to the same group.
+     */
     void onFoundingState(ReplicaId from, FoundingState state) {
         if (core.founding.isComplete()
                 && core.founding.agreesWith(state.founding())
@@ -119,13 +136,19 @@ abstract sealed class Behaviour permits FoundingRole, Follower, Candidate, Leade
         }
     }
 
-    /** This replica has a hash to compare. */
+    /**
+     * Called when this replica has computed a state hash.
+     */
     void onStateHash(StateHash hash) {}
 
-    /** A member needs a copy of an entry that stands before this log. */
+    /**
+     * Called when a member needs an entry that has been compacted from this log.
+     */
     void onTooOld(ReplicaId from) {}
 
-    /** An entry of this log is damaged. */
+    /**
+     * Called when an entry of this log is found to be corrupt.
+     */
     void onDamaged() {}
 
     void onEnter() {}
@@ -134,36 +157,49 @@ abstract sealed class Behaviour permits FoundingRole, Follower, Candidate, Leade
 
     void onConnected(NodeId peer) {}
 
-    /** An append, perhaps of an earlier term, was not sent. */
+    /**
+     * Called when the transport rejected an append, possibly of an earlier term.
+     */
     void onUnsent(ReplicaId to, AppendEntries append) {}
 
     void onResign() {}
 
-    /** Nobody's silence counts that long. */
+    /**
+     * Called after a process pause, during which the silence of peers means nothing.
+     */
     void onStoodStill() {}
 
     void onDisconnected(NodeId peer) {}
 
     void onDurable() {}
 
-    /** More of the log can be acknowledged: damage was repaired, or there is room on the disk. */
+    /**
+     * Called when the acknowledgeable part of the log changed, after a repair or a full disk.
+     */
     void acknowledgeAgain() {}
 
-    /** Whether something comes of {@link #onDurable} as things stand. */
+    /**
+     * Returns whether {@link #onDurable} could make progress now.
+     */
     boolean awaitsDisk() {
         return true;
     }
 
     void onVoteGranted() {}
 
-    /** Nobody else is about to campaign: no need to wait the timeout out. */
+    /**
+     * Shortens the election timeout, because no other replica is about to campaign.
+     */
     void hurryElection() {}
 
     /**
-     * @param entries those that are still this log's; maybe none
+     * Called with entries read from disk.
+     * @param entries those that are still in the log; may be empty
      */
     void onLoaded(long from, List<Entry> entries) {}
 
-    /** The last chance to add effects for all events since the last drain. */
+    /**
+     * Adds the batched effects of all events since the last drain.
+     */
     void beforeDrain() {}
 }

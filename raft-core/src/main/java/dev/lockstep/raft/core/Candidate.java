@@ -20,22 +20,24 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.quorum.VoteTally;
 
 /**
- * Campaigns, in two rounds. First it asks, without a new term, whether a quorum would elect it, so
- * that a server that was cut off disturbs nobody when it comes back (§9.6); then it asks for votes
- * in a new term (§3.4).
+ * Campaigns in two rounds. The pre-vote asks whether a quorum would elect this replica without starting a term, so a server that returns from a partition does not disrupt the group (§9.6). The second round requests votes in a new term (§3.4).
  */
 final class Candidate extends Behaviour {
     private static final int FIRST_ROUNDS = 10;
 
     private final boolean preVote;
 
-    /** The leader asked for this campaign. */
+    /**
+     * Whether the leader requested this campaign.
+     */
     private final boolean transfer;
 
     private final VoteTally tally;
     private final ElectionTimer timer;
 
-    /** How often it asks again after a short time only. */
+    /**
+     * The remaining number of retries with a short timeout.
+     */
     private final int hurries;
 
     private Candidate(RaftCore core, boolean preVote, boolean transfer, int hurries) {
@@ -51,23 +53,23 @@ final class Candidate extends Behaviour {
         }
     }
 
-    /** The first round. */
+    /**
+     * Creates a candidate for the pre-vote round.
+     */
     static Candidate asking(RaftCore core) {
         return new Candidate(core, true, false, 0);
     }
 
     /**
-     * The first round of a group's first election. Whom it asks may not have heard yet that all
-     * have confirmed the founding, and don't answer before: so it asks again soon.
+     * Creates the candidate for a group's first pre-vote. It retries quickly, because voters ignore it until they know that bootstrap is complete.
      */
     static Candidate first(RaftCore core) {
         return new Candidate(core, true, false, FIRST_ROUNDS);
     }
 
     /**
-     * The second round: begins a term.
-     *
-     * @param transfer whether the leader asked for it, which also spares the first round
+     * Starts a new term and requests votes.
+     * @param transfer whether the leader requested the campaign, which skips the pre-vote
      */
     static void campaignFor(RaftCore core, boolean transfer) {
         core.setHardState(core.hardState().withTerm(core.term() + 1).withVote(core.self));
@@ -92,10 +94,9 @@ final class Candidate extends Behaviour {
             tally.record(core.self, true);
             conclude();
         } else {
-            // Sent once term, own vote and log are durable: else a restart could campaign again in
-            // this term with a
-            // shorter log, and count a vote that was given to the longer one. The own vote counts
-            // from then on too.
+            // The request waits until term, vote and log are durable. Otherwise a restarted replica
+            // could campaign again in this term with a shorter log and count a vote given to the
+            // longer one. Its own vote also counts only once it is durable.
             toVoters(new RequestVote(core.term(), last, transfer));
         }
     }
@@ -135,7 +136,7 @@ final class Candidate extends Behaviour {
             core.becomeFollower(core.term());
             core.behaviour().onMessage(from, message);
         } else if (message instanceof Resignation) {
-            boolean unusedNews = core.leader.resigns(from); // its entries may yet come
+            boolean unusedNews = core.leader.resigns(from); // its appends may still arrive
         } else if (message instanceof RequestReadIndex request) {
             onRead(new Ticket(from, request.id()), request.byLease());
         } else if (message instanceof ForwardProposal forward) {
@@ -158,7 +159,8 @@ final class Candidate extends Behaviour {
                 if (!preVote) {
                     core.become(new Leader(core));
                 } else if (core.promises.hold()) {
-                    core.becomeFollower(core.term()); // the own vote is promised away, too
+                    // a lease promise also forbids voting for oneself
+                    core.becomeFollower(core.term());
                 } else {
                     campaignFor(core, false);
                 }

@@ -1,10 +1,7 @@
 package dev.lockstep.raft.core;
 
 /**
- * How well one learner keeps up, in rounds (§4.2.1): a round ends when the learner holds what the
- * log held at its beginning and was heard since. A learner has caught up after a few rounds in a
- * row that each took less than the election timeout; as a voter it would then hold up no commit for
- * longer than that.
+ * Measures in rounds whether a learner keeps up (§4.2.1). A round ends when the learner has responded and holds everything that was in the log when the round began. After several consecutive rounds shorter than the election timeout, promoting it would delay no commit for longer than that.
  */
 final class CatchUp {
     private static final int ROUNDS = 3;

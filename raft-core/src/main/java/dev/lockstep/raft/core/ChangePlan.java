@@ -11,8 +11,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works a change out: which membership it leads to, or why it must not be made. Begins with a
- * membership that isn't joint, so that each node has one member at most.
+ * Computes the membership that a change produces, or the reason to refuse it. The starting membership is not joint, so each node has at most one member.
  */
 final class ChangePlan {
     private final Membership current;
@@ -25,9 +24,10 @@ final class ChangePlan {
     private boolean lacksNewcomer;
 
     /**
-     * @param outsiders who lives on a node and is no member
-     * @param known who did when somebody was last heard from there
-     * @param caughtUp whether a learner may vote
+     * Creates a plan with no steps applied.
+     * @param outsiders the non-member recently heard from on a node
+     * @param known the non-member last heard from on a node, however long ago
+     * @param caughtUp whether a learner is ready to vote
      */
     ChangePlan(
             Membership current,
@@ -43,7 +43,9 @@ final class ChangePlan {
         joining = new ArrayList<>(current.joining());
     }
 
-    /** Takes all steps; null when the change may be made, else why not. */
+    /**
+     * Applies all steps and returns the reason to refuse the change, or null if it is valid.
+     */
     @Nullable String refusal(List<MembershipChange.Step> steps) {
         for (MembershipChange.Step step : steps) {
             String refusal = take(step);
@@ -52,32 +54,38 @@ final class ChangePlan {
             }
         }
         if (voters.isEmpty()) {
-            return "nobody would be left to vote";
+            return "the change would leave no voters";
         }
         if (voters.stream().noneMatch(current.voters()::contains)) {
-            return "none of the present voters, "
-                    + current.voters()
-                    + ", would be left; keep one of them, and remove it by another change";
+            return "none of the current voters " + current.voters() + " would remain; keep one of them and remove it in a second change";
         }
         return WitnessBound.refusal(voters, joining);
     }
 
-    /** Whether it was refused since nobody was heard yet on a node that is to join. */
+    /**
+     * Returns whether the change was refused because a joining node has not been heard from.
+     */
     boolean lacksNewcomer() {
         return lacksNewcomer;
     }
 
-    /** Whether a joiner that has caught up may vote now: a witness waits for full voters. */
+    /**
+     * Returns whether a caught-up joiner may be promoted now; a witness waits for enough full voters.
+     */
     boolean mayVote(ReplicaId joiner) {
         return !joiner.isWitness() || WitnessBound.refusal(voters, List.of(joiner)) == null;
     }
 
-    /** What the steps lead to. */
+    /**
+     * Returns the resulting membership.
+     */
     Membership target() {
         return new Membership(voters, List.of(), learners, joining);
     }
 
-    /** Makes voters of learners that have caught up. */
+    /**
+     * Makes a caught-up learner a voter.
+     */
     void promote(ReplicaId learner) {
         learners.remove(learner);
         joining.remove(learner);
@@ -93,7 +101,7 @@ final class ChangePlan {
             case ADD_WITNESS -> addWitness(step.node(), member);
             case PROMOTE -> promote(step.node(), member);
             case DEMOTE -> demote(step.node(), member);
-            case REMOVE -> member == null ? step.node() + " is no member" : remove(member);
+            case REMOVE -> member == null ? step.node() + " is not a member" : remove(member);
             case REPLACE -> replace(step.node(), member);
         };
     }
@@ -118,13 +126,10 @@ final class ChangePlan {
 
     private @Nullable String promote(NodeId node, @Nullable ReplicaId member) {
         if (member == null || !learners.contains(member)) {
-            return node + " is no learner";
+            return node + " is not a learner";
         }
         if (!caughtUp.test(member)) {
-            return "learner "
-                    + member
-                    + " hasn't caught up with the log, so as a voter it would hold up commits; add it as a voter, and"
-                    + " it becomes one once it has";
+            return "learner " + member + " has not caught up with the log and would delay commits as a voter; add " + "it as a voter instead, and it is promoted once it has caught up";
         }
         promote(member);
         return null;
@@ -132,11 +137,10 @@ final class ChangePlan {
 
     private @Nullable String demote(NodeId node, @Nullable ReplicaId member) {
         if (member == null || !voters.contains(member)) {
-            return node + " is no voter";
+            return node + " is not a voter";
         }
         if (member.isWitness()) {
-            return member
-                    + " is a witness: it holds nothing that a learner would be good for; remove it";
+            return member + " is a witness, which has no state and cannot be a learner; remove it instead";
         }
         voters.remove(member);
         learners.add(member);
@@ -152,7 +156,7 @@ final class ChangePlan {
 
     private @Nullable String replace(NodeId node, @Nullable ReplicaId member) {
         if (member == null) {
-            return node + " is no member, so there is nothing to replace";
+            return node + " is not a member, so there is nothing to replace";
         }
         boolean voter = voters.contains(member) || joining.contains(member);
         remove(member);
@@ -163,10 +167,7 @@ final class ChangePlan {
         ReplicaId newcomer = outsiders.apply(node);
         if (newcomer == null) {
             lacksNewcomer = true;
-            return "no replica of "
-                    + node
-                    + " that isn't a member was heard: its host must be up, with this group open, and have the"
-                    + " group's hosts among its peers; it is asked now, so try again in a moment";
+            return "no new replica on " + node + " has contacted the leader: its host must be running, have this group " + "open and list the group's hosts as peers; the leader is querying it now," + " so try again in a moment";
         }
         if (newcomer.isWitness() != asWitness) {
             return otherKind(newcomer, asWitness);
@@ -178,33 +179,22 @@ final class ChangePlan {
         return null;
     }
 
-    /** What a replica keeps was decided when its files were made. */
+    /**
+     * The kind of a replica is fixed when its files are created.
+     */
     private static String otherKind(ReplicaId replica, boolean wantedWitness) {
         String full = "a full replica";
         String witness = "a witness";
-        return replica
-                + " is "
-                + (wantedWitness ? full : witness)
-                + " and never becomes "
-                + (wantedWitness ? witness : full)
-                + ": remove it if it is a member, empty its directory, open the group there as "
-                + (wantedWitness ? witness : full)
-                + ", and add that";
+        return replica + " is " + (wantedWitness ? full : witness) + " and cannot become " + (wantedWitness ? witness : full) + ": remove it if it is a member, empty its directory, open the group there as " + (wantedWitness ? witness : full) + ", and add the new replica";
     }
 
     /**
-     * A node whose directory is a new one isn't the member that it was: the group would count on
-     * votes and entries that are gone.
+     * A node with a new directory is a different replica. Treating it as the old member would count votes and entries that are lost.
      */
     private String isMember(ReplicaId member) {
         ReplicaId other = known.apply(member.node());
         return other == null
-                ? member + " is a member already"
-                : member.node()
-                        + " is a member as "
-                        + member
-                        + ", and its directory is a new one, "
-                        + other
-                        + ": replace it";
+                ? member + " is already a member"
+                : member.node() + " is a member as " + member + " but now runs with a new directory as " + other + ": replace it";
     }
 }

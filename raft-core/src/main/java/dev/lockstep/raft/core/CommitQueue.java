@@ -6,14 +6,11 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * The way from committed to applied. Committed entries go to the state machine in log order, in
- * batches, with a bound on the bytes that it has not answered; those that are no longer cached are
- * read back first, a page at a time.
+ * Tracks the commit index and dispatches committed entries to the state machine, in log order and in batches, with a limit on the bytes being applied. Entries that are no longer cached are first loaded from disk, one page at a time.
  *
- * <p>{@code applied <= handed <= committed}
+ * <p>{@code applied <= dispatched <= committed}
  *
- * <p>A leader whose state machine doesn't keep up takes no more proposals at a bound on {@link
- * #unappliedBytes}.
+ * <p>A leader applies backpressure to proposals when {@link #unappliedBytes} reaches its limit.
  */
 final class CommitQueue {
     private final RaftCore core;
@@ -25,8 +22,7 @@ final class CommitQueue {
     private boolean loading;
 
     /**
-     * The bytes of what is committed and not handed out, from an index on: what was there before
-     * this start isn't weighed, nor is it in memory.
+     * The size of committed entries not yet dispatched, from {@code countedFrom} on. Entries recovered at startup are not in memory and are not counted.
      */
     private long waitingBytes;
 
@@ -53,21 +49,27 @@ final class CommitQueue {
         return handed;
     }
 
-    /** The bytes of what was committed since the start and isn't applied. */
+    /**
+     * Returns the size of the entries committed since startup and not yet applied.
+     */
     long unappliedBytes() {
         return waitingBytes + applyingBytes;
     }
 
-    /** Moves the commit index, never back, never beyond the log, and never to damaged entries. */
+    /**
+     * Advances the commit index, stopping before the first corrupt entry.
+     */
     void commitTo(long index) {
         assert index <= core.log.lastIndex()
-                : "commit " + index + " beyond the log's end " + core.log.last();
+                : "commit index " + index + " is after the last entry " + core.log.last();
         long before = committed;
         committed = Math.max(committed, Math.min(index, core.repair.soundUpTo()));
         weigh(before + 1);
     }
 
-    /** What is in memory of the committed entries from an index on waits to be handed out. */
+    /**
+     * Adds the cached committed entries from an index on to {@code waitingBytes}.
+     */
     private void weigh(long from) {
         long first = Math.max(from, core.log.cacheFrom());
         if (first <= committed && !core.self.isWitness()) {
@@ -76,7 +78,9 @@ final class CommitQueue {
         }
     }
 
-    /** Gives the state machine what it has room for. */
+    /**
+     * Dispatches committed entries up to the limit on bytes being applied.
+     */
     void handOut() {
         if (core.self.isWitness()) {
             passBy();
@@ -94,22 +98,26 @@ final class CommitQueue {
         }
     }
 
-    /** How far the state machine may be given what is committed. */
+    /**
+     * Returns the highest index that may be dispatched.
+     */
     private long mayHandOut() {
-        // What is committed may turn out to be damaged before it is applied.
+        // A committed entry may be found corrupt before it is applied.
         long until = Math.min(committed, core.repair.soundUpTo());
         if (core.ownState == null) {
             return until;
         }
-        // One that is to be made anew stays as it was until the log has all that it is made of.
+        // A durable state that must be rebuilt is left untouched until the whole log is readable.
         if (handed == 0 && core.ownState.index() == 0 && core.repair.isNeeded()) {
             return 0;
         }
-        // A state that outlives a crash must not hold what the own log then lacks.
+        // A state that survives a crash must not be ahead of the local durable log.
         return Math.min(until, core.disk.durableIndex());
     }
 
-    /** A witness has nothing to apply; its log is measured all the same. */
+    /**
+     * A witness applies nothing, but its log still counts towards compaction.
+     */
     private void passBy() {
         if (handed < committed) {
             core.snapshots.handed(committed, (committed - handed) * Entry.OVERHEAD_BYTES);
@@ -119,9 +127,7 @@ final class CommitQueue {
     }
 
     /**
-     * Entries came back from the disk, perhaps asked for by a leader and before they were
-     * overwritten: none are left of those, and they are asked for again. They may reach further
-     * than the state machine may go, as when they were written and not synced yet.
+     * Dispatches entries loaded from disk. The list is empty if they were overwritten since the request; they are then requested again. It may extend past the dispatch limit, for example with entries that are written but not yet synced.
      */
     void loaded(long from, List<Entry> entries) {
         if (!loading || from != handed + 1) {
@@ -135,7 +141,7 @@ final class CommitQueue {
     }
 
     void applied(long index) {
-        assert index <= handed : "applied " + index + " of " + handed + " handed out";
+        assert index <= handed : "applied index " + index + " exceeds dispatched index " + handed;
         applied = Math.max(applied, index);
         while (!applying.isEmpty() && applying.peekFirst().last() <= index) {
             applyingBytes -= applying.removeFirst().bytes();
@@ -143,9 +149,11 @@ final class CommitQueue {
         }
     }
 
-    /** A snapshot takes the place of everything up to an index, applied or not. */
+    /**
+     * Skips to an installed snapshot, which replaces all entries up to the index.
+     */
     void restartAt(long index) {
-        assert index > handed : "snapshot at " + index + " with " + handed + " handed out";
+        assert index > handed : "snapshot index " + index + " is not after dispatched index " + handed;
         committed = Math.max(committed, index);
         handed = index;
         loading = false;

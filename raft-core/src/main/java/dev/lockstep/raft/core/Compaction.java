@@ -4,35 +4,46 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * Measures the log behind the snapshots (§5.1.3): how much was handed to the state machine since
- * the last one, and up to where the log may be cut so that about the wanted number of bytes stays
- * for followers that are a little behind. A follower that is dead keeps nothing from being cut.
+ * Measures the log for compaction (§5.1.3): the bytes dispatched since the last snapshot, and the index up to which the log may be compacted while retaining a tail for slightly lagging followers. A dead follower does not prevent compaction.
  *
- * <p>Bytes are counted as entries pass on their way to the state machine, so a restarted replica,
- * which applies again what came after its snapshot, counts the same.
+ * <p>Bytes are counted as entries are dispatched to the state machine, so a restarted replica that replays the entries after its snapshot arrives at the same count.
  */
 final class Compaction {
-    /** The tail is measured with so many marks. */
+    /**
+     * The number of marks across the retained tail.
+     */
     private static final int MARKS = 16;
 
-    /** With a short tail, or none, that would be one for each entry until the next cut. */
+    /**
+     * Without this limit, a short or empty tail would get one mark per entry.
+     */
     private static final int MOST_MARKS = 1024;
 
     private final long keptBytes;
 
-    /** How far the next mark is from the last one. */
+    /**
+     * The distance between marks.
+     */
     private long markBytes;
 
-    /** Ascending: where the log could be cut. */
+    /**
+     * Possible compaction points, ascending.
+     */
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(1);
 
-    /** All that was handed to the state machine since the start of this process. */
+    /**
+     * The bytes dispatched since startup.
+     */
     private long bytes;
 
-    /** What {@link #bytes} was at the last snapshot, or the last attempt at one. */
+    /**
+     * The value of {@link #bytes} at the last snapshot attempt.
+     */
     private long bytesAtLast;
 
-    /** Where that was. */
+    /**
+     * The index of the last snapshot attempt.
+     */
     private long lastIndex;
 
     private record Mark(long index, long bytes) {}
@@ -44,7 +55,9 @@ final class Compaction {
         marks.add(new Mark(start, 0));
     }
 
-    /** Entries up to an index have gone to the state machine. */
+    /**
+     * Counts dispatched entries that end at the index.
+     */
     void handed(long index, long entryBytes) {
         bytes += entryBytes;
         if (bytes - marks.getLast().bytes() >= Math.max(1, markBytes)) {
@@ -55,7 +68,9 @@ final class Compaction {
         }
     }
 
-    /** The one of the snapshot that is being taken stays: the log may be cut just there. */
+    /**
+     * Keeps the mark of the snapshot in progress, because the log may be compacted exactly there.
+     */
     private void thinOut() {
         markBytes = (bytes - marks.getFirst().bytes()) / (MOST_MARKS / 2);
         List<Mark> all = List.copyOf(marks);
@@ -69,7 +84,6 @@ final class Compaction {
         }
     }
 
-    /** How many places it remembers. */
     int marks() {
         return marks.size();
     }
@@ -78,12 +92,16 @@ final class Compaction {
         return bytes - bytesAtLast;
     }
 
-    /** The index of the last snapshot, or of the last attempt at one. */
+    /**
+     * Returns the index of the last snapshot attempt.
+     */
     long lastIndex() {
         return lastIndex;
     }
 
-    /** A snapshot is taken behind all that was handed out until now. */
+    /**
+     * Records the start of a snapshot that covers everything dispatched so far.
+     */
     void taking(long index) {
         bytesAtLast = bytes;
         lastIndex = index;
@@ -93,8 +111,7 @@ final class Compaction {
     }
 
     /**
-     * Up to where the log may be cut once a snapshot at {@code snapshot} is durable; later cuts are
-     * never lower.
+     * Returns the index up to which the log may be compacted once the snapshot is durable, and discards earlier marks.
      */
     long cut(long snapshot) {
         long end = bytesAt(snapshot);
@@ -109,7 +126,9 @@ final class Compaction {
         return Math.min(cut.index(), snapshot);
     }
 
-    /** About how many bytes were handed out behind one index up to another. */
+    /**
+     * Estimates the bytes dispatched after {@code from}, up to and including {@code to}.
+     */
     long between(long from, long to) {
         return bytesAt(to) - bytesAt(from);
     }
@@ -125,7 +144,9 @@ final class Compaction {
         return at;
     }
 
-    /** A snapshot of another replica took the place of everything up to an index. */
+    /**
+     * Restarts the measurement at an installed snapshot.
+     */
     void restartAt(long index) {
         marks.clear();
         marks.add(new Mark(index, bytes));

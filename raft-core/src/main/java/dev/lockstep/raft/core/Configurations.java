@@ -9,25 +9,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configurations of a log. The one at the log's end is in force from the moment when it is
- * appended, committed or not, and leaves with its entry (§4.1).
+ * The membership configurations in a log. The latest takes effect as soon as it is appended, committed or not, and is rolled back if its entry is truncated (§4.1).
  */
 final class Configurations {
-    /** Ascending; the first is the founding's, or that of the newest snapshot. */
+    /**
+     * Ascending by index; the first comes from bootstrap or the latest snapshot.
+     */
     private final List<At> all = new ArrayList<>(1);
 
     private long changes;
 
-    /** A configuration and the index of its entry; 0 for the founding's. */
+    /**
+     * A configuration and the index of its entry, which is 0 for the initial configuration.
+     */
     record At(long index, Membership membership) {}
 
-    /** Begins with what came before the log's entries: once, when the group is founded. */
+    /**
+     * Sets the configuration that precedes the log's entries. Called once.
+     */
     void begin(long index, Membership membership) {
         all.add(new At(index, membership));
         changes++;
     }
 
-    /** Grows whenever another configuration may be in force. */
+    /**
+     * Returns a counter that increases whenever the current configuration may have changed.
+     */
     long changes() {
         return changes;
     }
@@ -36,12 +43,13 @@ final class Configurations {
         return all.isEmpty();
     }
 
-    /** The one in force. */
     At current() {
         return all.get(all.size() - 1);
     }
 
-    /** The one that was in force at an index that is not before the first. */
+    /**
+     * Returns the configuration in effect at an index, which must not precede the first one kept.
+     */
     At at(long index) {
         int i = all.size() - 1;
         while (all.get(i).index() > index) {
@@ -51,14 +59,11 @@ final class Configurations {
     }
 
     /**
-     * Whether a server campaigns when it hears no leader. A voter does, and so does one that the
-     * configuration at the log's end has left out, as long as that may not be committed: it may
-     * hold the longest log, without which none of the voters can win (§4.2.2). Its own vote counts
-     * nothing then.
+     * Returns whether a server may campaign. Voters may, and so may a voter whose removal is not known to be committed: it may have the longest log, in which case no other voter can win (§4.2.2). Its own vote then does not count.
      */
     boolean mayCampaign(ReplicaId server, long committed) {
         if (server.isWitness()) {
-            return false; // it couldn't send anybody what it would have to
+            return false; // a witness has no payloads to replicate
         }
         if (current().membership().isVoter(server)) {
             return true;
@@ -68,7 +73,9 @@ final class Configurations {
                 && all.get(all.size() - 2).membership().isVoter(server);
     }
 
-    /** Why an entry that names a configuration can't be one of this log; null when it can. */
+    /**
+     * Returns why a configuration entry cannot be decoded, or null if it can.
+     */
     static @Nullable String refusal(Entry entry) {
         try {
             MembershipFormat.decode(entry.payload());
@@ -83,20 +90,24 @@ final class Configurations {
         changes++;
     }
 
-    /** An entry that the log holds, and that couldn't be read until now. */
+    /**
+     * Inserts a configuration whose entry was unreadable until now.
+     */
     void repaired(Entry entry) {
         int i = all.size();
         while (i > 0 && all.get(i - 1).index() > entry.index()) {
             i--;
         }
         boolean isNew = i > 0 && all.get(i - 1).index() < entry.index();
-        if (isNew) { // else a snapshot's stands for it
+        if (isNew) { // otherwise a snapshot covers it
             all.add(i, new At(entry.index(), MembershipFormat.decode(entry.payload())));
             changes++;
         }
     }
 
-    /** Entries from an index on have left the log. */
+    /**
+     * Rolls back the configurations at or after the index.
+     */
     void truncatedFrom(long index) {
         while (all.size() > 1 && current().index() >= index) {
             all.remove(all.size() - 1);
@@ -104,14 +115,18 @@ final class Configurations {
         }
     }
 
-    /** Nothing before that index is asked for any more. */
+    /**
+     * Discards the configurations that were superseded at or before the index.
+     */
     void forgetBefore(long index) {
         while (all.size() > 1 && all.get(1).index() <= index) {
             all.remove(0);
         }
     }
 
-    /** A snapshot has replaced the log up to an index, and with {@code rest} false all of it. */
+    /**
+     * Adopts an installed snapshot's configuration, and keeps later ones only if {@code rest} is true.
+     */
     void restartAt(long index, Membership membership, boolean rest) {
         if (rest) {
             all.removeIf(configuration -> configuration.index() <= index);

@@ -1,9 +1,7 @@
 package dev.lockstep.raft.core;
 
 /**
- * Draws a timeout between once and twice the election timeout, anew at each start, so that ties
- * don't repeat. A server of less than the highest priority waits up to one more, so that others
- * come first; where they are all dead, that is all that they cost.
+ * A randomized election timer. Each restart draws between one and two election timeouts, so split votes do not repeat. A server with lower priority waits up to one timeout longer, which is also the only cost if all preferred servers are down.
  */
 final class ElectionTimer {
     private static final int HIGHEST_PRIORITY = 100;
@@ -18,7 +16,7 @@ final class ElectionTimer {
 
     void restart() {
         long timeout = core.options.electionTimeout().toNanos();
-        // With a full disk it can lead, but nobody's proposals would be taken.
+        // A replica with a full disk can lead, but would refuse all proposals.
         int priority = core.disk.isFull() ? 0 : core.options.electionPriority();
         long last = timeout * (HIGHEST_PRIORITY - priority);
         deadlineNanos =
@@ -26,19 +24,23 @@ final class ElectionTimer {
     }
 
     /**
-     * For a server that needs not wait for a leader that can't exist: a short moment, still random.
+     * Expires within a heartbeat interval. Used when no other leader can exist.
      */
     void hurry() {
         deadlineNanos =
                 core.now() + core.random.nextLong(core.options.heartbeatInterval().toNanos());
     }
 
-    /** For one whose leader has just resigned: others were told so, too. */
+    /**
+     * Expires within one election timeout. Used when other followers may also campaign now.
+     */
     void restartSoon() {
         deadlineNanos = core.now() + core.random.nextLong(core.options.electionTimeout().toNanos());
     }
 
-    /** Not before that, and a short random moment later. */
+    /**
+     * Expires a short random delay after the given time.
+     */
     void postpone(long untilNanos) {
         hurry();
         deadlineNanos += Math.max(0, untilNanos - core.now());

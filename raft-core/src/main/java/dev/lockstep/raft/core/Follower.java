@@ -29,19 +29,27 @@ import dev.lockstep.raft.model.StateHash;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Follows the leader, whose entries {@link Acceptance} takes, and campaigns when none is heard. */
+/**
+ * Follows the leader, passes its entries to {@link Acceptance}, and campaigns when it falls silent.
+ */
 final class Follower extends Behaviour {
     private final ElectionTimer timer;
     private final Presence presence;
     private final Acceptance acceptance;
 
-    /** When a hint that the leader is gone is to be followed; null when there is none. */
+    /**
+     * The timer for an early campaign after the connection to the leader broke, or null.
+     */
     private @Nullable ElectionTimer hinted;
 
-    /** Nobody else is about to campaign, but the others may not be ready to answer yet. */
+    /**
+     * Whether this replica starts the group's first election, for which others may not be ready.
+     */
     private boolean founding;
 
-    /** Whether it waits for no leader, since it agreed with it on everything. */
+    /**
+     * Whether this replica is quiescent and expects no heartbeats.
+     */
     private boolean asleep;
 
     Follower(RaftCore core) {
@@ -70,7 +78,7 @@ final class Follower extends Behaviour {
     void onEnter() {
         Membership membership = core.membership();
         if (!membership.isJoint() && membership.voters().equals(List.of(core.self))) {
-            timer.hurry(); // no leader but this server itself can exist
+            timer.hurry(); // the sole voter has no other leader to wait for
         } else if (core.leader.hasResigned()) {
             timer.restartSoon();
         }
@@ -129,20 +137,22 @@ final class Follower extends Behaviour {
 
     private void campaign() {
         if (core.repair.isNeeded()) {
-            forgetLeader(); // who is silent has nothing for it
-            return; // it could serve nobody with what it can't read
+            forgetLeader(); // a silent leader cannot help with the repair
+            return; // a leader could not replicate entries that it cannot read
         }
         if (core.configurations.mayCampaign(core.self, core.commits.committed())) {
             core.become(founding ? Candidate.first(core) : Candidate.asking(core));
         } else {
             forgetLeader();
             if (presence.isMember()) {
-                presence.tell(); // a learner that nobody feeds may have been removed unawares
+                presence.tell(); // an unserved learner may have been removed
             }
         }
     }
 
-    /** Who can't campaign itself mustn't go on asking one that is gone. */
+    /**
+     * A replica that cannot campaign must still stop sending requests to a dead leader.
+     */
     private void forgetLeader() {
         if (!core.leader.isHeard()) {
             core.leader.forget();
@@ -172,7 +182,7 @@ final class Follower extends Behaviour {
         } else if (message instanceof ReadIndexReply reply) {
             onReadIndexReply(reply);
         } else if (message instanceof TimeoutNow) {
-            // A learner that was asked by mistake stays one, and so does a witness.
+            // Learners and witnesses ignore the request.
             boolean mayLead = core.membership().isVoter(core.self) && !core.self.isWitness();
             if (mayLead && !core.repair.isNeeded()) {
                 Candidate.campaignFor(core, true);
@@ -190,7 +200,6 @@ final class Follower extends Behaviour {
         }
     }
 
-    /** A snapshot was installed, which only the leader's log can go on from. */
     void installed(long index) {
         acceptance.installed(index);
     }
@@ -201,8 +210,7 @@ final class Follower extends Behaviour {
     }
 
     /**
-     * A heartbeat names nothing beyond what its sender was told, in this term, to be durable here;
-     * and within a term nothing of that is ever dropped.
+     * Halts if the log has lost acknowledged entries. A heartbeat names only indexes that this replica acknowledged as durable in this term, and those are never truncated within the term.
      */
     private boolean isReverted(long acknowledged) {
         boolean reverted =
@@ -211,17 +219,7 @@ final class Follower extends Behaviour {
             core.halt(
                     new Fault(
                             Fault.Code.LOG_REVERTED,
-                            core.self
-                                    + " has acknowledged entries up to "
-                                    + acknowledged
-                                    + " in term "
-                                    + core.term()
-                                    + ", and its log ends at "
-                                    + core.log.last()
-                                    + ": its directory was replaced by an older copy, so votes and entries that it"
-                                    + " acknowledged are gone, and it must not act as a voter. Nothing was changed. Start"
-                                    + " from the directory that it had last; if that is lost, start from an empty one and"
-                                    + " replace the node by a change of the membership."));
+                            core.self + " has acknowledged entries up to " + acknowledged + " in term " + core.term() + ", but its log ends at " + core.log.last() + ": its directory was replaced by an older copy. " + "Acknowledged votes and entries are missing, so it must " + "not vote. Nothing was changed. Restart with the most " + "recent directory. If that is lost, start with an empty " + "one and replace the node through a membership change."));
         }
         return reverted;
     }
@@ -232,7 +230,7 @@ final class Follower extends Behaviour {
         }
         hear(from);
         if (!from.equals(core.leader())) {
-            return; // to promise it anything would only hold up the next one
+            return; // a promise to a resigned leader would only delay the election
         }
         core.leader.cutOff(heartbeat.cutOff());
         acceptance.commitTo(heartbeat.commit());
@@ -246,11 +244,10 @@ final class Follower extends Behaviour {
                         core.options.electionPriority()));
     }
 
-    // ---- sleep ----
+    // ---- quiescence ----
 
     /**
-     * The leader has committed all of its log. Who agrees with it on everything, and has nothing to
-     * do, needs not be told any more that it lives.
+     * Quiesces if this replica is idle and has persisted and applied the leader's whole log.
      */
     private void onRequestSleep(ReplicaId from, RequestSleep request) {
         if (isReverted(request.last().index())) {
@@ -280,8 +277,7 @@ final class Follower extends Behaviour {
     }
 
     /**
-     * Its leader is told, since it may sleep and send nothing. One that is gone doesn't hear it;
-     * then this replica campaigns when its time has come, as ever.
+     * Wakes and notifies the leader, which may be quiescent. If the leader is down, the election timer expires as usual.
      */
     @Override
     void onUse(@Nullable ReplicaId by, boolean byClient) {
@@ -297,8 +293,7 @@ final class Follower extends Behaviour {
     }
 
     /**
-     * Not all campaign at once, and who does asks first: whoever hears the leader, or doesn't
-     * suspect its host, refuses.
+     * Wakes if the leader's host is suspected. The timer is random, and the pre-vote is refused by replicas that hear the leader or do not suspect its host.
      */
     @Override
     void onSuspected(NodeId host) {
@@ -349,7 +344,7 @@ final class Follower extends Behaviour {
             core.outbox.add(new Effect.ReadRefused(reply.id()));
             return;
         }
-        // The index is committed; to know it here saves the read the wait for the next heartbeat.
+        // The read index is committed; adopting it avoids waiting for the next heartbeat.
         acceptance.commitTo(reply.index());
         core.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));
     }

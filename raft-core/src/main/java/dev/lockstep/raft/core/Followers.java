@@ -11,24 +11,28 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader knows of every other member of the configuration at its log's end, and of those
- * that it has just left out: they are served until they had the chance to learn that they are
- * members no more, or they would campaign for want of a leader (§4.2.3).
+ * The leader's {@link Progress} for every other member of the current configuration. Removed members are served until they have had a chance to learn of their removal; otherwise they would campaign (§4.2.3).
  */
 final class Followers implements Iterable<Progress> {
     private final RaftCore core;
     private final ReadQueue rounds;
 
-    /** Answers to rounds from this one on were given since the present configuration came. */
+    /**
+     * The first heartbeat round sent under the current configuration.
+     */
     private long presentRound;
 
-    /** Before it nobody was asked anything, so nobody is missed for it. */
+    /**
+     * Silence before this time does not count, because no response was expected.
+     */
     private long excusedNanos = Long.MIN_VALUE;
 
     private final List<Progress> all = new ArrayList<>(2);
     private final List<Farewell> farewells = new ArrayList<>();
 
-    /** One that the configuration at {@code index} left out. */
+    /**
+     * A follower removed by the configuration at {@code index}.
+     */
     private static final class Farewell {
         final Progress follower;
         final long index;
@@ -46,7 +50,9 @@ final class Followers implements Iterable<Progress> {
         follow();
     }
 
-    /** Takes up the configuration that has come to the log's end. */
+    /**
+     * Updates the tracked followers to match the current configuration.
+     */
     void follow() {
         Configurations.At current = core.configurations.current();
         for (ReplicaId replica : current.membership().replicas()) {
@@ -73,8 +79,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * Whether another incarnation has come to its node. Messages are routed by node: what is meant
-     * for the old one would reach the new one, and tell it what it has never acknowledged.
+     * Returns whether another incarnation took the replica's node. Messages are routed by node, so the new one would receive claims about entries that it never acknowledged.
      */
     private static boolean isReplaced(ReplicaId replica, Membership membership) {
         for (ReplicaId member : membership.replicas()) {
@@ -87,8 +92,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * Who answers what was asked since then lives, whatever the configuration says: an operator may
-     * have put in its place an earlier incarnation, of which a late message told.
+     * Treats a follower that responds to a recent round as alive, whatever the configuration says. A delayed message may have led an operator to replace it with an earlier incarnation.
      */
     void answered(Progress follower, long round) {
         if (follower.isReplaced() && round >= presentRound) {
@@ -110,8 +114,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * Lets those go who know that they were left out and that it is committed, or were told so for
-     * an election timeout. Called after each round of heartbeats.
+     * Stops tracking followers whose removal is committed, once they have that entry or an election timeout has passed. Called after each round of heartbeats.
      */
     void sayFarewell() {
         long committed = core.commits.committed();
@@ -136,7 +139,9 @@ final class Followers implements Iterable<Progress> {
         return all.iterator();
     }
 
-    /** Null for whoever isn't a member, in just this incarnation. */
+    /**
+     * Returns the progress of exactly this incarnation, or null if it is not tracked.
+     */
     @Nullable Progress of(ReplicaId replica) {
         for (int i = 0; i < all.size(); i++) {
             if (all.get(i).replica.equals(replica)) {
@@ -147,8 +152,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * Whether it is a voter that may lead, was heard within the election timeout and can be
-     * reached.
+     * Returns whether the follower is a reachable full voter that responded within the election timeout.
      */
     boolean isFit(Progress follower) {
         return core.membership().isVoter(follower.replica)
@@ -157,12 +161,16 @@ final class Followers implements Iterable<Progress> {
                 && core.now() - follower.heardNanos() < core.options.electionTimeout().toNanos();
     }
 
-    /** For how long a quorum hasn't answered, though it was asked. */
+    /**
+     * Returns how long the leader has waited for responses from a quorum.
+     */
     long silenceNanos() {
         return core.now() - Math.max(excusedNanos, reached(core.now(), Progress::heardNanos));
     }
 
-    /** From now on they are asked again. */
+    /**
+     * Restarts the measurement of {@link #silenceNanos}.
+     */
     void excuseSilence() {
         excusedNanos = core.now();
     }
@@ -177,8 +185,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * Whether everybody was heard lately, holds all of the log, and nobody leaves or should rather
-     * lead; those aside whose host isn't connected, who are a minority.
+     * Returns whether the followers allow quiescence: each responded recently and has the whole log, and none is being removed or has a higher priority. A disconnected minority is ignored.
      */
     boolean areSettled() {
         long timeout = core.options.electionTimeout().toNanos();
@@ -197,15 +204,16 @@ final class Followers implements Iterable<Progress> {
         return farewells.isEmpty() && silenceNanos() < timeout;
     }
 
-    /** Whether it hears nothing, and its connection will tell when it is there again. */
+    /**
+     * Returns whether the follower's host is disconnected; the transport reports its return.
+     */
     boolean isGone(Progress follower) {
         return !core.isReachable(follower.replica.node());
     }
 
     /**
-     * The full voter, lately heard, that holds most of the log; null when there is none.
-     *
-     * @param on only the one on this node; null for anyone
+     * Returns the eligible voter with the highest match index, or null if there is none.
+     * @param on the only node to consider, or null for any
      */
     @Nullable Progress freshestVoter(@Nullable NodeId on) {
         Progress best = null;
@@ -220,8 +228,7 @@ final class Followers implements Iterable<Progress> {
     }
 
     /**
-     * What a quorum of the configuration at the log's end has reached (§4.1). This leader counts
-     * with its own value if it is a voter there, and in no quorum if it isn't (§4.2.2).
+     * Returns the highest value reached by a quorum of the current configuration (§4.1). The leader's own value counts only if it is a voter (§4.2.2).
      */
     long reached(long own, ToLongFunction<Progress> theirs) {
         return Quorum.reached(
@@ -231,7 +238,7 @@ final class Followers implements Iterable<Progress> {
                         return own;
                     }
                     Progress follower = of(voter);
-                    assert follower != null : voter + " votes and isn't followed";
+                    assert follower != null : "voter " + voter + " is not tracked";
                     return theirs.applyAsLong(follower);
                 });
     }

@@ -6,11 +6,15 @@ import dev.lockstep.raft.model.NodeId;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What this replica holds of the group's beginning. */
+/**
+ * This replica's bootstrap settings and the bootstrap record that it holds.
+ */
 final class FoundingRecord {
     private final List<NodeId> initialNodes;
 
-    /** Not when this node may have been one of the founders already, and lost what it knew. */
+    /**
+     * False if this node lost its state and may already have bootstrapped the group.
+     */
     private final boolean mayFound;
 
     private final List<NodeId> others;
@@ -36,7 +40,9 @@ final class FoundingRecord {
         return mayFound;
     }
 
-    /** Hosts that were known at the start and don't found the group, but may hold one already. */
+    /**
+     * Returns the hosts known at startup that are not initial voters but may already have the group.
+     */
     List<NodeId> others() {
         return others;
     }
@@ -59,13 +65,15 @@ final class FoundingRecord {
         return held != null && held.complete();
     }
 
-    /** Whether this replica and another hold the same founding. */
+    /**
+     * Returns whether this replica holds the same bootstrap record.
+     */
     boolean agreesWith(@Nullable Founding theirs) {
         return held != null && theirs != null && held.sameAs(theirs);
     }
 
     FoundingState state(boolean answer) {
-        // Who names no founders asks only what there is, and is taken for none.
+        // An empty list makes this a plain query: the sender is not taken for an initial voter.
         return new FoundingState(mayFound ? initialNodes : List.of(), held, answer);
     }
 }

@@ -18,45 +18,42 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Before the group exists. The initial voters tell each other their incarnations; the first of
- * them, by name, makes the list and draws the group's UUID; each makes the list durable and
- * confirms it; who has everyone's confirmation goes on as a follower.
+ * Bootstraps a group. The initial voters exchange their incarnations. The first by name, the coordinator, creates the bootstrap record with the voters and a random group UUID. Each voter persists and confirms the record, and becomes a follower once all have confirmed it.
  *
- * <p>Before it makes the list it asks all other hosts that it knows, too. The group may live on
- * them, though those who are to found it hold nothing: they did before their directories were lost.
+ * <p>The coordinator first queries all other known hosts, because the group may still exist there after its initial voters lost their directories.
  *
- * <p>Nobody votes, acknowledges or campaigns earlier, and who holds a list accepts no other. So the
- * first start waits for all, every later one for a majority, and servers that were wiped can't
- * found the group a second time. A replica that comes to a complete founding which doesn't name it
- * follows as an outsider, until it is made a member. One that began anew, since its disk lost what
- * it had promised, can do nothing else: it may have founded the group before.
+ * <p>No replica votes, acknowledges or campaigns earlier, and none accepts a second record. The first start therefore needs all initial voters, later starts need a majority, and wiped servers cannot bootstrap the group again. A replica that finds a complete record without itself follows as a non-member until it is added. That is the only option for a replica that was reset after losing state, since it may have bootstrapped the group before.
  */
 final class FoundingRole extends Behaviour {
-    /** Who was heard and holds nothing yet, this replica included. */
+    /**
+     * The replicas known to have no record yet, including this one.
+     */
     private final TreeMap<NodeId, ReplicaId> newcomers = new TreeMap<>();
 
     /**
-     * Who durably holds the same founding as this replica, this replica included once its disk says
-     * so.
+     * The replicas known to have persisted the same record, including this one.
      */
     private final TreeMap<NodeId, ReplicaId> confirmed = new TreeMap<>();
 
     /**
-     * Who makes the list waits for these: hosts that aren't founders, and haven't said that they
-     * hold nothing.
+     * The other hosts that have yet to tell the coordinator that they do not have the group.
      */
     private final TreeSet<NodeId> silent = new TreeSet<>();
 
-    /** Whom the transport reaches now, and who was silent though it had reached it for long. */
+    /**
+     * The connected hosts, and those that stayed silent during a long connection.
+     */
     private final TreeSet<NodeId> connected = new TreeSet<>();
 
-    /** Whether all have been asked for longer than an election timeout. */
+    /**
+     * Whether the queries have been outstanding for more than an election timeout.
+     */
     private boolean isLate;
 
     private long nextRoundNanos;
 
     /**
-     * Between rounds; grows while nothing changes, so that thousands of groups can wait at once.
+     * The delay between rounds. It backs off so that thousands of groups can wait at once.
      */
     private long waitNanos;
 
@@ -119,7 +116,9 @@ final class FoundingRole extends Behaviour {
         }
     }
 
-    /** Others have the whole time to answer once they can, and once it depends on them alone. */
+    /**
+     * Gives the other hosts a full timeout from the moment when only their responses are missing.
+     */
     private void askAgain() {
         isLate = false;
         hurry();
@@ -127,7 +126,7 @@ final class FoundingRole extends Behaviour {
 
     @Override
     void onMessage(ReplicaId from, Message message) {
-        throw new AssertionError("a founding replica takes founding messages only");
+        throw new AssertionError("a bootstrapping replica handles only bootstrap messages");
     }
 
     @Override
@@ -140,7 +139,7 @@ final class FoundingRole extends Behaviour {
         } else if (held == null) {
             adopt(from, theirs.founding());
         } else if (!held.sameAs(theirs.founding())) {
-            mismatch(from, "it holds another founding, " + theirs.founding());
+            mismatch(from, "it has a different bootstrap record, " + describe(theirs.founding()));
         } else {
             confirmed.put(from.node(), from);
             if (theirs.founding().complete()) {
@@ -154,7 +153,7 @@ final class FoundingRole extends Behaviour {
 
     @Override
     void onDurable() {
-        // Nothing but a founding is made durable in this role, so this is what the disk confirms.
+        // This role persists only the bootstrap record, so that record is now durable.
         confirmed.put(core.self.node(), core.self);
         finish();
     }
@@ -167,14 +166,16 @@ final class FoundingRole extends Behaviour {
                 askAgain();
             }
         } else if (isFounder() && theirs.initialNodes().contains(from.node())) {
-            mismatch(from, "it was told that the founders are " + theirs.initialNodes());
+            mismatch(from, "it is configured with the initial voters " + theirs.initialNodes());
             return;
         }
         silent.remove(from.node());
         found();
     }
 
-    /** Or would, if it may found: one that may not looks for who holds the group, too. */
+    /**
+     * Also true if this replica may not bootstrap: it still searches for the existing group.
+     */
     private boolean makesList() {
         return core.founding.held() == null
                 && core.self.node().equals(core.founding.initialNodes().get(0));
@@ -185,10 +186,7 @@ final class FoundingRole extends Behaviour {
     }
 
     /**
-     * A sole founder waits for all: one lost directory is enough for its group to be founded twice.
-     * Several would all have to lose theirs, and a host that is gone mustn't hold up every new
-     * group; so they go on without those that can't be reached for long. One that was reached and
-     * said nothing holds the group, and hasn't opened it yet.
+     * A sole initial voter waits for every host, because one lost directory would be enough to bootstrap twice. Several would all have to lose theirs, so they skip hosts that stay unreachable; a dead host must not block every new group. A connected host that stays silent has the group and has not opened it yet.
      */
     private boolean haveOthersAnswered() {
         return silent.isEmpty()
@@ -198,8 +196,7 @@ final class FoundingRole extends Behaviour {
     }
 
     /**
-     * The first of the founders makes the list, once it knows everyone's incarnation and all others
-     * have said that there is no such group.
+     * Creates the record once all incarnations are known and no other host has the group.
      */
     private void found() {
         if (makesList() && knowsFounders() && haveOthersAnswered()) {
@@ -211,11 +208,7 @@ final class FoundingRole extends Behaviour {
                 core.halt(
                         new Fault(
                                 Fault.Code.FOUNDING_MISMATCH,
-                                core.self
-                                        + " can't found its group: "
-                                        + refusal
-                                        + ". Nothing was founded. Open the group on more founders"
-                                        + " with a state machine, in empty directories."));
+                                core.self + " cannot bootstrap its group: " + refusal + ". The group was not created. Open it with a state " + "machine on more of the initial voters, using empty " + "directories."));
                 return;
             }
             hold(new Founding(uuid, Membership.ofVoters(voters), false));
@@ -228,24 +221,17 @@ final class FoundingRole extends Behaviour {
             core.halt(
                     new Fault(
                             Fault.Code.LOG_REVERTED,
-                            core.self
-                                    + " once confirmed to hold the founding of its group, and holds none now: its directory"
-                                    + " was replaced by an older copy, so votes and entries that it acknowledged are gone, and"
-                                    + " it must not act as a voter. Nothing was changed. Start from the directory that it had"
-                                    + " last. Told by "
-                                    + from
-                                    + "."));
+                            core.self + " confirmed its group's bootstrap record earlier but no " + "longer has it: its directory was replaced by an older " + "copy. Acknowledged votes and entries are missing, so it " + "must not vote. Nothing was changed. Restart with the " + "most recent directory. Reported by " + from + "."));
         } else if (core.self.equals(listed)) {
             hold(new Founding(theirs.uuid(), theirs.initial(), false));
         } else if (theirs.complete()) {
             comeFromOutside(theirs);
         } else if (listed != null) {
-            core.news.warn(listed); // not final: the founding may be complete elsewhere
+            core.news.warn(listed); // not fatal: bootstrap may be complete elsewhere
         } else if (isFounder()) {
             mismatch(
                     from,
-                    "it holds a founding that this node has no part in, "
-                            + theirs.initial().voters());
+                    "its bootstrap record does not include this node: " + theirs.initial().voters());
         }
     }
 
@@ -254,8 +240,7 @@ final class FoundingRole extends Behaviour {
     }
 
     /**
-     * The group exists, and this replica isn't of it: it follows, and has no vote, until a change
-     * of the membership makes it a member.
+     * Follows an existing group without a vote, until a membership change adds this replica.
      */
     private void comeFromOutside(Founding theirs) {
         core.founding.hold(theirs);
@@ -268,12 +253,13 @@ final class FoundingRole extends Behaviour {
         core.founding.hold(founding);
         core.configurations.begin(0, founding.initial());
         core.outbox.foundingChanged();
-        // Told to all at once, after it is durable; a message that gets lost is repeated at the
-        // next round.
+        // The record is sent to all once it is durable, and again in each round.
         hurry();
     }
 
-    /** A round is due now, and others soon after. */
+    /**
+     * Starts a round now and resets the backoff.
+     */
     private void hurry() {
         nextRoundNanos = core.now();
         waitNanos = core.options.heartbeatInterval().toNanos();
@@ -299,7 +285,9 @@ final class FoundingRole extends Behaviour {
         }
     }
 
-    /** Drawn from the group's UUID, so that the groups of a host begin with leaders everywhere. */
+    /**
+     * Derived from the group's UUID, which spreads the first leaders of many groups over the hosts.
+     */
     private @Nullable ReplicaId firstLeader() {
         List<ReplicaId> mayLead = new ArrayList<>();
         for (ReplicaId voter : core.membership().voters()) {
@@ -315,14 +303,15 @@ final class FoundingRole extends Behaviour {
 
     private void tell(NodeId node) {
         if (!node.equals(core.self.node())) {
-            // Before the founding the peer's incarnation may be unknown; messages are routed by
-            // node.
+            // The peer's incarnation may still be unknown; messages are routed by node.
             ReplicaId peer = newcomers.getOrDefault(node, anyOn(node));
             core.outbox.sendDurably(peer, core.founding.state(false));
         }
     }
 
-    /** Whoever lives there: messages are routed by node. */
+    /**
+     * Returns an address for whichever replica runs on the node; messages are routed by node.
+     */
     static ReplicaId anyOn(NodeId node) {
         return new ReplicaId(node, UNKNOWN);
     }
@@ -340,7 +329,9 @@ final class FoundingRole extends Behaviour {
         return List.copyOf(missing);
     }
 
-    /** Null when all are there, or the group is being founded, or that isn't up to this replica. */
+    /**
+     * Returns a warning that names the missing hosts, or null if this replica waits for none.
+     */
     private @Nullable Fault forWhom() {
         if (core.founding.held() != null || !isFounder()) {
             return null;
@@ -356,44 +347,19 @@ final class FoundingRole extends Behaviour {
     private Fault waitsForFounders(Set<NodeId> missing) {
         return new Fault(
                 Fault.Code.FOUNDING_WAITS,
-                core.self
-                        + " is one of the founders of its group, "
-                        + core.founding.initialNodes()
-                        + ", and waits for "
-                        + missing
-                        + " to open it, too: its first start needs all of them, later ones a"
-                        + " majority. Nothing is founded or acknowledged here meanwhile. Start those"
-                        + " hosts, and open the group there by the same name.");
+                core.self + " is one of the initial voters " + core.founding.initialNodes() + " and waits for " + missing + " to open the group. The first start needs all of them; later starts " + "need a majority. Until then the group is not created and nothing is " + "acknowledged. Start those hosts and open the group there under the " + "same name.");
     }
 
     private Fault waitsForOthers() {
         return new Fault(
                 Fault.Code.FOUNDING_WAITS,
-                core.self
-                        + " is to found its group, and waits until "
-                        + silent
-                        + " have said that they don't hold it: they may be members of it, if it was"
-                        + " founded before and this directory took the place of a lost one. Nothing"
-                        + " is founded or acknowledged here meanwhile. Start those hosts; one that"
-                        + " runs holds the group, so open it there. If one is gone for good, or was"
-                        + " never there, restart this host without it among its peers.");
+                core.self + " cannot bootstrap its group until " + silent + " confirm that they do not have it. They may be members if the group " + "already exists and this directory replaced a lost one. Until then " + "the group is not created and nothing is acknowledged. Start those " + "hosts. If one is already running, it has the group, so open the " + "group there. If one is permanently gone or never existed, remove it " + "from this host's peers and restart.");
     }
 
     private void mismatch(ReplicaId from, String what) {
         core.halt(
                 new Fault(
                         Fault.Code.FOUNDING_MISMATCH,
-                        core.self
-                                + " was told that the founders are "
-                                + core.founding.initialNodes()
-                                + " and holds "
-                                + core.founding.held()
-                                + "; "
-                                + from
-                                + " differs: "
-                                + what
-                                + ". No entry was ever acknowledged here. Give all founders the same peers; where an attempt to"
-                                + " found the group was interrupted and a founder's directory lost, empty the directories of"
-                                + " all founders and start again."));
+                        core.self + " is configured with the initial voters " + core.founding.initialNodes() + " (bootstrap record: " + describe(core.founding.held()) + "), but " + from + " differs: " + what + ". This replica never acknowledged an entry. Give all initial" + " voters the same peers. If bootstrap was interrupted and one" + " of them lost its directory, empty the directories of all " + "initial voters and start again."));
     }
 }

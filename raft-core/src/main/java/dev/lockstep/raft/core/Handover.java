@@ -6,13 +6,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a leader gives way without being asked to: because its own disk or state machine is stuck
- * (progress-coupled leadership), or because a voter of higher priority is there. Only ever to one
- * that is heard, holds the whole log and says that it is in better health: a load that slows
- * everyone deposes nobody.
+ * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled, or when a voter has a higher priority. The target must be responsive, up to date and not stalled, so load that slows all replicas causes no transfer.
  */
 final class Handover {
-    /** The id of transfers that nobody asked for. */
+    /**
+     * The request id of automatic transfers.
+     */
     static final long UNASKED = -1;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -25,13 +24,14 @@ final class Handover {
     Handover(RaftCore core, Followers followers) {
         this.core = core;
         this.followers = followers;
-        // A new leader stays for a while, so that two that disagree can't pass leadership to and
-        // fro.
+        // A new leader waits, so two replicas that disagree cannot pass leadership back and forth.
         this.nextRescueNanos = core.now();
         this.nextCourtesyNanos = core.now() + 2 * core.options.electionTimeout().toNanos();
     }
 
-    /** Called at each heartbeat: who should lead instead; null when nobody should. */
+    /**
+     * Returns the follower that should lead instead, or null. Called at each heartbeat.
+     */
     @Nullable Progress successor() {
         long timeout = core.options.electionTimeout().toNanos();
         long stalled = core.health.stalledNanos();
@@ -47,8 +47,7 @@ final class Handover {
     }
 
     /**
-     * Who could lead as well: keeps up with the log, in good health, and of the same priority, so
-     * that nobody gives the leadership back.
+     * Returns the healthy, up-to-date voters of equal priority, which would not transfer leadership back.
      */
     List<NodeId> substitutes() {
         long mostStalledNanos = core.options.electionTimeout().toNanos() / 2;
@@ -64,16 +63,16 @@ final class Handover {
         return found;
     }
 
-    /** Under load hardly anybody holds all that is committed, but it is on its way. */
+    /**
+     * Under load a follower rarely has every committed entry, so entries in flight count.
+     */
     private boolean keepsUp(Progress follower) {
         return !follower.isProbing() && follower.next() > core.commits.committed();
     }
 
     /**
-     * The follower of highest priority above the one given that is fit to lead.
-     *
-     * @param atOnce whether it must hold all that is committed: a leader that is stuck can't bring
-     *     it up to date
+     * Returns the best eligible follower above the given priority, or null.
+     * @param atOnce whether it must already have all committed entries, because a stalled leader cannot bring it up to date
      */
     private @Nullable Progress healthiest(int abovePriority, boolean atOnce) {
         long mostStalledNanos = core.options.electionTimeout().toNanos() / 2;

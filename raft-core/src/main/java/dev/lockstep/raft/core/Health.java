@@ -1,16 +1,15 @@
 package dev.lockstep.raft.core;
 
 /**
- * How well this replica's disk and state machine keep up. Heartbeats say that a thread lives, not
- * that the disk does: so every acknowledgement tells for how long the oldest write, or the state
- * machine, has been stuck. A full disk counts as one that has been stuck for an election timeout at
- * least: who has it neither leads for long nor is given the leadership.
+ * Tracks stalls of this replica's disk and state machine. A heartbeat proves only that a thread is running, so every response also reports the current stall. A full disk counts as stalled for at least an election timeout, so its replica gives up leadership and is not chosen as a successor.
  */
 final class Health {
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final long ROOM = Long.MIN_VALUE;
 
-    /** Since when the disk is full; {@link #ROOM} while it isn't. */
+    /**
+     * When the disk became full, or {@link #ROOM}.
+     */
     private long fullSinceNanos = ROOM;
 
     final Stall disk = new Stall();
@@ -21,7 +20,6 @@ final class Health {
         this.core = core;
     }
 
-    /** A full disk takes no entries, which is no better than one that hangs. */
     void diskFull(boolean now) {
         fullSinceNanos = !now ? ROOM : fullSinceNanos == ROOM ? core.now() : fullSinceNanos;
     }
@@ -30,7 +28,9 @@ final class Health {
         return Math.max(disk.nanos(core.now()), acknowledgedStallNanos());
     }
 
-    /** Of an acknowledgement, which the disk has just brought about. */
+    /**
+     * Returns the stall to report in an acknowledgement, which itself proves that the disk responds.
+     */
     long acknowledgedStallMillis() {
         return acknowledgedStallNanos() / NANOS_PER_MILLI;
     }
@@ -45,7 +45,9 @@ final class Health {
         return Math.max(full, machine.nanos(core.now()));
     }
 
-    /** Whether disk and state machine have done all that they were asked for, and have room. */
+    /**
+     * Returns whether disk and state machine have no pending work and the disk is not full.
+     */
     boolean isIdle() {
         return disk.isIdle() && machine.isIdle() && fullSinceNanos == ROOM;
     }
@@ -55,7 +57,7 @@ final class Health {
     }
 
     /**
-     * Whether the disk has had nothing to do for so long that nobody knows whether it still works.
+     * Returns whether the disk has been idle for so long that it should be probed.
      */
     boolean diskIsUnknown() {
         return disk.idleNanos(core.now()) >= 2 * core.options.electionTimeout().toNanos();

@@ -4,8 +4,7 @@ import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * What holds after every step, one fact each, checked where assertions are on. The basic ones speak
- * of one state, the delta ones of the way from the state before.
+ * Checks the core after every step when assertions are enabled: both the current state and its change since the previous step.
  */
 final class Invariants {
     private final RaftCore core;
@@ -18,18 +17,16 @@ final class Invariants {
         hardStateBefore = core.hardState();
     }
 
-    /** Always true; fails by assertions. */
+    /**
+     * Returns true or throws {@link AssertionError}.
+     */
     boolean hold() {
         delta();
         order();
         assert !core.repair.isNeeded()
                         || core.behaviour() instanceof Follower
                         || core.behaviour() instanceof FoundingRole
-                : core.self
-                        + " is "
-                        + core.role()
-                        + " with damage behind "
-                        + core.repair.soundUpTo();
+                : core.self + " is " + core.role() + " with corrupt entries after " + core.repair.soundUpTo();
         if (core.behaviour() instanceof Leader leader) {
             leadership(leader);
         }
@@ -48,7 +45,7 @@ final class Invariants {
         assert committed >= committedBefore
                 : "commit went back from " + committedBefore + " to " + committed;
         long handed = core.commits.handed();
-        assert handed >= handedBefore : "handed went back from " + handedBefore + " to " + handed;
+        assert handed >= handedBefore : "dispatched index went back from " + handedBefore + " to " + handed;
         hardStateBefore = hardState;
         committedBefore = committed;
         handedBefore = handed;
@@ -59,7 +56,7 @@ final class Invariants {
         assert commits.applied() <= commits.handed()
                 : "applied " + commits.applied() + " of " + commits.handed();
         assert commits.handed() <= commits.committed()
-                : "handed " + commits.handed() + " of " + commits.committed();
+                : "dispatched " + commits.handed() + " of " + commits.committed();
         assert commits.committed() <= core.log.lastIndex()
                 : "committed " + commits.committed() + " of " + core.log.last();
         assert core.disk.durableIndex() <= core.log.lastIndex()
@@ -70,20 +67,16 @@ final class Invariants {
 
     private void leadership(Leader leader) {
         assert core.self.equals(core.leader())
-                : core.self + " leads and takes " + core.leader() + " for the leader";
+                : core.self + " leads, but its known leader is " + core.leader();
         assert core.self.equals(core.hardState().vote())
-                : core.self + " leads by the vote " + core.hardState();
+                : core.self + " leads without its own vote: " + core.hardState();
         assert core.log.last().term() == core.term() : "a leader's log ends at " + core.log.last();
         assert !leader.isAsleep() || core.commits.committed() == core.log.lastIndex()
-                : core.self
-                        + " sleeps with "
-                        + core.commits.committed()
-                        + " committed of "
-                        + core.log.last();
-        assert !leader.isAsleep() || leader.isIdle() : core.self + " sleeps with something to do";
+                : core.self + " is quiescent with " + core.commits.committed() + " committed of " + core.log.last();
+        assert !leader.isAsleep() || leader.isIdle() : core.self + " is quiescent with pending work";
         for (ReplicaId member : core.membership().replicas()) {
             assert member.equals(core.self) || leader.followers().of(member) != null
-                    : member + " is a member and isn't followed";
+                    : "member " + member + " is not tracked";
         }
         for (Progress follower : leader.followers()) {
             assert follower.matchHasNotGoneBack()
@@ -91,7 +84,7 @@ final class Invariants {
             assert !leader.isAsleep()
                             || follower.match() == core.log.lastIndex()
                             || !core.isReachable(follower.replica.node())
-                    : core.self + " sleeps and " + follower.replica + " holds " + follower.match();
+                    : core.self + " is quiescent while " + follower.replica + " is at " + follower.match();
             assert follower.match() < follower.next()
                     : follower.replica + " match " + follower.match() + " next " + follower.next();
             assert follower.next() <= core.log.lastIndex() + 1

@@ -4,11 +4,9 @@ import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader of the current term, as far as it is known here, and whether it is a reason to refuse
- * others a vote (§4.2.3).
+ * The known leader of the current term, and whether it is live enough to justify refusing votes (§4.2.3).
  *
- * <p>Nobody leads twice in a term. So one that has resigned is followed no more in it, whatever
- * arrives of what it sent before: a resignation overtakes entries.
+ * <p>A replica never leads twice in one term. A resignation can overtake earlier appends, so those do not make a resigned leader the known leader again.
  */
 final class KnownLeader {
     private final RaftCore core;
@@ -16,7 +14,9 @@ final class KnownLeader {
     private long heardNanos;
     private boolean cutOff;
 
-    /** Who led in this term and doesn't any more; null when nobody has said so. */
+    /**
+     * The leader that resigned in this term, or null.
+     */
     private @Nullable ReplicaId resigned;
 
     KnownLeader(RaftCore core) {
@@ -27,7 +27,9 @@ final class KnownLeader {
         return replica;
     }
 
-    /** Whether it was heard within the minimum election timeout. */
+    /**
+     * Returns whether the leader was heard within the minimum election timeout and is not suspected.
+     */
     boolean isHeard() {
         return replica != null
                 && (replica.equals(core.self)
@@ -37,9 +39,8 @@ final class KnownLeader {
     }
 
     /**
-     * Something came that only the leader of this term sends.
-     *
-     * @return whether it leads still, as far as is known
+     * Records a message that only this term's leader sends.
+     * @return false if the sender has resigned
      */
     boolean heard(ReplicaId from) {
         if (from.equals(resigned)) {
@@ -54,12 +55,16 @@ final class KnownLeader {
         return true;
     }
 
-    /** Its host was watched while this replica slept, so it is as good as heard. */
+    /**
+     * Counts the leader as heard now, because its host was monitored during quiescence.
+     */
     void vouch() {
         heardNanos = core.now();
     }
 
-    /** It says itself that a quorum doesn't answer it, or its host is gone. */
+    /**
+     * Records whether the leader has reported losing its quorum, or its host is suspected.
+     */
     void cutOff(boolean now) {
         cutOff = now;
     }
@@ -69,9 +74,8 @@ final class KnownLeader {
     }
 
     /**
-     * It says that it leads no more.
-     *
-     * @return whether that is news
+     * Records a resignation.
+     * @return whether it changed anything
      */
     boolean resigns(ReplicaId from) {
         boolean isNews = !from.equals(resigned) && (replica == null || from.equals(replica));
@@ -82,7 +86,9 @@ final class KnownLeader {
         return isNews;
     }
 
-    /** Whether this term has no leader any more. */
+    /**
+     * Returns whether this term's leader has resigned.
+     */
     boolean hasResigned() {
         return resigned != null;
     }
@@ -94,7 +100,9 @@ final class KnownLeader {
         }
     }
 
-    /** Another role is taken up, and announced later; null when somebody else may lead. */
+    /**
+     * Sets the leader to this replica or null in a role transition, which the caller announces.
+     */
     void becomes(@Nullable ReplicaId self) {
         replica = self;
     }

@@ -34,8 +34,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders the commands of its term, replicates them, commits what a quorum of disks holds, and
- * confirms to readers that it still leads.
+ * Orders and replicates the entries of its term, commits those that a quorum has persisted, and confirms its leadership for reads.
  */
 final class Leader extends Behaviour {
     private final Followers followers;
@@ -80,12 +79,12 @@ final class Leader extends Behaviour {
         return witnesses;
     }
 
-    // ---- its term ----
+    // ---- leadership ----
 
     @Override
     void onEnter() {
-        // Entries of earlier terms commit only with one of this term (§3.6.2), and no read may run
-        // before (§6.4).
+        // Entries of earlier terms commit only with an entry of this term (§3.6.2), and reads must
+        // wait for that commit (§6.4).
         append(EntryKind.NO_OP, Payload.EMPTY);
         nextHeartbeatNanos = core.now() + core.options.heartbeatInterval().toNanos();
     }
@@ -96,7 +95,7 @@ final class Leader extends Behaviour {
             super.onRead(read, false);
         }
         if (transfer != null && core.term() == term) {
-            transfer.abort(core); // a later term is the successor's, or so one may hope
+            transfer.abort(core); // a later term would suggest that the target took over
         }
         for (Event event : slumber.takePostponed(true)) {
             if (event instanceof Event.Transfer asked) {
@@ -132,7 +131,7 @@ final class Leader extends Behaviour {
         long held = index;
         long since = core.now() - core.options.electionTimeout().toNanos();
         for (Progress follower : followers) {
-            if (follower.heardNanos() >= since) { // else one dead host would fill the memory of all
+            if (follower.heardNanos() >= since) { // a dead host must not pin entries in memory
                 held = Math.min(held, follower.match());
             }
         }
@@ -151,7 +150,9 @@ final class Leader extends Behaviour {
         }
     }
 
-    /** Whether it has nothing to do for anybody, and is asked for nothing. */
+    /**
+     * Returns whether no transfer, read or membership change is pending.
+     */
     boolean isIdle() {
         return transfer == null && reads.isEmpty() && reconfiguration.isIdle();
     }
@@ -160,7 +161,7 @@ final class Leader extends Behaviour {
     void onDeadline() {
         nextHeartbeatNanos = core.now() + core.options.heartbeatInterval().toNanos();
         if (followers.silenceNanos() >= core.options.electionTimeout().toNanos()) {
-            onResign(); // a successor may lead already (§6.2)
+            onResign(); // another leader may already exist (§6.2)
             return;
         }
         if (transfer != null && transfer.isOver(core)) {
@@ -181,7 +182,7 @@ final class Leader extends Behaviour {
                 onTransfer(Handover.UNASKED, successor.replica.node());
             }
         }
-        // Not while it asks whether all sleep: heartbeats would wake those who have said yes.
+        // No probe during a quiescence request: the heartbeats would wake followers that agreed.
         if (core.health.diskIsUnknown() && !core.disk.isFull() && !slumber.isAsking()) {
             core.outbox.probeDisk();
         } else if (slumber.takesTheirPlace()) {
@@ -200,7 +201,7 @@ final class Leader extends Behaviour {
             if (follower.isReplaced()) {
                 continue;
             }
-            // Not the whole commit index: beyond its match the follower's log may still differ.
+            // Capped, because the follower's log may differ after its match index.
             long commit = Math.min(core.commits.committed(), follower.match());
             core.outbox.send(
                     follower.replica, new Heartbeat(core.term(), commit, reads.round(), cutOff));
@@ -212,14 +213,18 @@ final class Leader extends Behaviour {
         followers.excuseSilence();
     }
 
-    /** Tells those whom it still reaches, who would refuse to elect another for its sake. */
+    /**
+     * Steps down and notifies the followers, which would otherwise keep refusing votes.
+     */
     @Override
     void onResign() {
         core.outbox.resign(followers);
         core.becomeFollower(core.term());
     }
 
-    /** Who can't read all of its log leads nobody. */
+    /**
+     * A leader with a corrupt log steps down: it cannot replicate entries that it cannot read.
+     */
     @Override
     void onDamaged() {
         onResign();
@@ -252,7 +257,9 @@ final class Leader extends Behaviour {
         }
     }
 
-    /** Now it is known who is there. */
+    /**
+     * Runs the requests that waited for the followers to respond after quiescence.
+     */
     private void takeUpPostponed() {
         for (Event event : slumber.takePostponed(false)) {
             if (event instanceof Event.Transfer asked) {
@@ -271,12 +278,16 @@ final class Leader extends Behaviour {
         return transfer != null;
     }
 
-    /** Whether somebody else is to lead soon, so that nothing new is begun here. */
+    /**
+     * Returns whether leadership is about to move, so that no new work may start.
+     */
     boolean isHandingOver() {
         return transfer != null || reconfiguration.isRetiring();
     }
 
-    /** Who could lead as well; nobody while somebody else is to lead or the members change. */
+    /**
+     * Returns the nodes that could lead instead; empty during a transfer or membership change.
+     */
     List<NodeId> substitutes() {
         return isHandingOver() || !reconfiguration.isIdle() ? List.of() : handover.substitutes();
     }
@@ -286,7 +297,7 @@ final class Leader extends Behaviour {
     @Override
     void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
         if (isHandingOver()) {
-            // It is the successor's to append; or this leader's, if none takes over.
+            // The proposal is retried at the successor, or here if the transfer fails.
             super.onPropose(ticket, kind, payload);
             return;
         }
@@ -316,7 +327,7 @@ final class Leader extends Behaviour {
         uncommittedBytes += entry.weightBytes();
         int every = core.options.compareStateEvery();
         if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
-            append(EntryKind.COMPARE_STATE, Payload.EMPTY); // at the same places in every term
+            append(EntryKind.COMPARE_STATE, Payload.EMPTY); // at the same indexes in every term
         }
         return entry;
     }
@@ -348,15 +359,9 @@ final class Leader extends Behaviour {
             core.halt(
                     new Fault(
                             Fault.Code.BUG,
-                            from
-                                    + " and "
-                                    + core.self
-                                    + " both lead in term "
-                                    + core.term()
-                                    + ". Some voter has voted twice, so committed entries may be lost. Stopped here; compare"
-                                    + " the members' logs and files before going on."));
+                            from + " and " + core.self + " both lead in term " + core.term() + ". A voter has voted twice, so committed entries may be " + "lost. This replica has stopped; compare the members' " + "logs and files before continuing."));
         } else {
-            // The answers of others, an earlier incarnation among them, count nothing.
+            // Responses from untracked replicas, including earlier incarnations, are ignored.
             Progress follower = followers.of(from);
             if (follower != null) {
                 onAnswer(follower, message);
@@ -386,7 +391,9 @@ final class Leader extends Behaviour {
         }
     }
 
-    /** Whoever sleeps isn't told of each, but is of the one after which it can't lead any more. */
+    /**
+     * A quiescent leader is not notified of every disconnection, but always of one that costs its quorum.
+     */
     @Override
     void onDisconnected(NodeId peer) {
         if (slumber.isAsleep() && !reachesQuorum(core::isReachable)) {
@@ -424,8 +431,7 @@ final class Leader extends Behaviour {
     }
 
     /**
-     * Where a quorum needs this disk, and the others have answered; or a witness does, which is
-     * told only what this disk has.
+     * True if a commit waits only for the local disk, or if witnesses are needed: they are sent only what is durable here.
      */
     @Override
     boolean awaitsDisk() {
@@ -450,7 +456,7 @@ final class Leader extends Behaviour {
             reads.seal(core.commits.committed());
             sendHeartbeats();
         }
-        answerReads(); // another membership may need fewer answers
+        answerReads(); // a new membership may need fewer responses
         witnesses.look();
         for (Progress follower : followers) {
             replicator.replicateTo(follower);
@@ -463,8 +469,7 @@ final class Leader extends Behaviour {
     // ---- commit ----
 
     /**
-     * What a quorum of disks holds is committed, if it is of this term (§3.6.2); the own disk
-     * counts as any other.
+     * Commits the highest entry of this term that a quorum has persisted (§3.6.2). The leader's disk counts like any other.
      */
     private void advanceCommit() {
         long held = followers.reached(core.disk.durableIndex(), Progress::match);
@@ -493,7 +498,9 @@ final class Leader extends Behaviour {
         }
     }
 
-    /** The only way to ask somebody: who was asked is bound by no promise. */
+    /**
+     * The only sender of {@link TimeoutNow}. That campaign overrides lease promises, so the lease is revoked first.
+     */
     void askToCampaign(ReplicaId replica) {
         leases.revoke();
         core.outbox.send(replica, new TimeoutNow(core.term()));
@@ -521,7 +528,6 @@ final class Leader extends Behaviour {
         }
     }
 
-    /** Only then is its commit index known to be the group's (§6.4). */
     boolean hasCommittedInItsTerm() {
         return core.log.termAt(core.commits.committed()) == core.term();
     }

@@ -5,11 +5,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A broken connection as a hint that the leader's process has died, so that nobody needs to wait
- * the election timeout out. It speaks of one leader in one term; it counts only once redialling was
- * refused or unanswered for a heartbeat interval; any message from that leader ends it, and so does
- * a connection. Hence a network blip, or a reload of certificates that breaks all connections,
- * elects nobody. It decides only who asks and who is asked, never who wins.
+ * Treats a broken connection as a hint that the leader has died, so that an election can start before the timeout. A hint applies to one leader in one term. It becomes active after a heartbeat interval without a reconnection, and any message or connection from that leader cancels it. A network blip or certificate reload therefore causes no election. The hint affects only when an election runs, never who may win.
  */
 final class LeaderHint {
     private final RaftCore core;
@@ -22,7 +18,9 @@ final class LeaderHint {
         this.core = core;
     }
 
-    /** A connection broke; whether it was the one to the leader. */
+    /**
+     * Records a broken connection and returns whether it was the one to the leader.
+     */
     boolean disconnected(NodeId peer) {
         ReplicaId current = core.leader();
         if (current == null || !current.node().equals(peer)) {
@@ -44,7 +42,9 @@ final class LeaderHint {
         leader = null;
     }
 
-    /** Whether it says now that the present leader is gone. */
+    /**
+     * Returns whether the current leader is presumed dead.
+     */
     boolean isActive() {
         return leader != null
                 && leader.equals(core.leader())
@@ -56,7 +56,9 @@ final class LeaderHint {
         return brokenNanos + core.options.heartbeatInterval().toNanos();
     }
 
-    /** Whether this server may campaign by a hint, which it may once in two election timeouts. */
+    /**
+     * Returns whether an early campaign is allowed: at most one in two election timeouts.
+     */
     boolean mayHurry() {
         return notBeforeNanos == Long.MIN_VALUE || core.now() - notBeforeNanos >= 0;
     }

@@ -7,20 +7,19 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's lease (§6.4.1). A follower that answers a heartbeat promises to elect nobody for a
- * while; its promise began when it got the heartbeat, hence not before that left. So it is counted
- * from the moment at which the round that it answers was first sent, never from the receipt of the
- * answer, and shortened by what two clocks may differ: with ρ the rate error of each, a promise of
- * {@code p} on the follower's clock covers {@code p (1 - ρ) / (1 + ρ)} on the leader's.
+ * Maintains a leader's lease (§6.4.1). A follower that responds to a heartbeat promises not to vote for a period that starts when it receives the heartbeat. The leader counts that period from when the round was first sent, never from the response, and shortens it for clock drift: with a rate error of ρ on each clock, a promise of {@code p} covers {@code p (1 - ρ) / (1 + ρ)} on the leader's clock.
  *
- * <p>Wall time is used for nothing but to find out that a clock has jumped: then all that was
- * promised so far is void.
+ * <p>Wall time is used only to detect a clock jump, which voids all promises so far.
  */
 final class LeaseKeeper {
-    /** What {@link #promisedUntil} answers when nothing is promised. */
+    /**
+     * The value of {@link #promisedUntilNanos()} when there is no lease promise.
+     */
     static final long NEVER = Long.MIN_VALUE;
 
-    /** The clocks are compared with how they stood that long ago, at the most. */
+    /**
+     * The maximum age of the baseline against which the two clocks are compared.
+     */
     private static final long BASELINE_NANOS = 10_000_000_000L;
 
     private static final double MILLION = 1e6;
@@ -29,7 +28,9 @@ final class LeaseKeeper {
     private final Followers followers;
     private final ReadQueue reads;
 
-    /** When rounds were first sent; one mark for all that leave soon after. */
+    /**
+     * When each round was first sent. Rounds sent in quick succession share a mark.
+     */
     private final ArrayDeque<Mark> marks = new ArrayDeque<>(1);
 
     private boolean revoked;
@@ -45,12 +46,16 @@ final class LeaseKeeper {
         this.reads = reads;
     }
 
-    /** No lease any more in this leadership: another was asked to campaign. */
+    /**
+     * Disables the lease for the rest of this term, because another replica was asked to campaign.
+     */
     void revoke() {
         revoked = true;
     }
 
-    /** Called before each interval's heartbeats: the answers to them prolong the lease. */
+    /**
+     * Starts a round before each periodic heartbeat, so that the responses extend the lease.
+     */
     void onHeartbeat() {
         if (core.options.leaseReads()) {
             watchClocks();
@@ -58,7 +63,9 @@ final class LeaseKeeper {
         }
     }
 
-    /** Heartbeats with the newest round leave, perhaps again. */
+    /**
+     * Records that heartbeats of the latest round are being sent, possibly not for the first time.
+     */
     void sent() {
         long round = reads.round();
         long nowNanos = core.now();
@@ -77,14 +84,15 @@ final class LeaseKeeper {
         }
     }
 
-    /** A follower answers a heartbeat. */
+    /**
+     * Records the promise in a heartbeat response.
+     */
     void promised(Progress follower, HeartbeatReply reply) {
         follower.promised(promisedUntil(reply.round(), reply.promiseNanos()));
     }
 
     /**
-     * Until when whoever answers this round keeps its promise, on this leader's clock; {@link
-     * #NEVER} when it promises nothing, or the round is too old.
+     * Returns when a promise for this round expires on the leader's clock, or {@link Progress#NEVER} if there is none or the round is too old.
      */
     private long promisedUntil(long round, long promiseNanos) {
         if (promiseNanos > 0) {
@@ -104,8 +112,7 @@ final class LeaseKeeper {
     }
 
     /**
-     * Looks at both clocks. When one of them has jumped, what was promised before doesn't count,
-     * nor does an answer to any round that was sent before.
+     * After a clock jump, voids all promises, including future responses to rounds already sent.
      */
     private void watchClocks() {
         if (clockJumped()) {
@@ -130,7 +137,9 @@ final class LeaseKeeper {
         return jumped;
     }
 
-    /** The lease that a quorum's promises make; null when there is none at this moment. */
+    /**
+     * Returns the lease that a quorum's promises currently give, or null.
+     */
     @Nullable Lease lease() {
         if (!core.options.leaseReads() || revoked) {
             return null;

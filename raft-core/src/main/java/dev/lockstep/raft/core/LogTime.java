@@ -1,15 +1,15 @@
 package dev.lockstep.raft.core;
 
 /**
- * Timestamps for a leader's entries. They never go back. Where the log is ahead of the leader's
- * clock, since a former leader's was, they go on at half speed until that clock has come there:
- * standing still would hold up whatever waits for time to pass in the log.
+ * Generates non-decreasing timestamps for a leader's entries. If an earlier leader's clock put the log ahead of this one, time advances at half speed until the clock catches up. Stopping it would block everything that waits for log time to pass.
  */
 final class LogTime {
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int SLOWER = 2;
 
-    /** When the log and the clock were last seen to agree, or when this leader began. */
+    /**
+     * The log time when log and clock last agreed, or when this leader was elected.
+     */
     private long agreedMillis;
 
     private long agreedNanos;
@@ -20,7 +20,8 @@ final class LogTime {
     }
 
     /**
-     * @param newestMillis at least every timestamp in the log
+     * Returns the timestamp for a new entry.
+     * @param newestMillis an upper bound on the timestamps in the log
      */
     long next(long newestMillis, long wallMillis, long nowNanos) {
         long next = peek(newestMillis, wallMillis, nowNanos);
@@ -31,7 +32,9 @@ final class LogTime {
         return next;
     }
 
-    /** What an entry would get that is made now. */
+    /**
+     * Returns what {@link #next} would return, without changing any state.
+     */
     long peek(long newestMillis, long wallMillis, long nowNanos) {
         long slowed = agreedMillis + (nowNanos - agreedNanos) / (SLOWER * NANOS_PER_MILLI);
         return Math.max(wallMillis, Math.max(slowed, newestMillis));

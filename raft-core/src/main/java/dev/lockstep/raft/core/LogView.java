@@ -12,12 +12,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as the core sees it: the term of every entry, in memory, since terms come in runs; and
- * the newest entries themselves. Older ones are on disk and come back by {@link Effect.Load}.
+ * The in-memory view of the log: the term of every entry, run-length encoded, and a cache of the latest entries. Older entries are read with {@link Effect.Load}.
  *
  * <pre>
  *   base ........... cacheFrom ........... persistFrom ......... last
- *   | on disk only   | on disk, cached     | not given to disk   |
+ *   | on disk only   | submitted, cached   | not yet submitted   |
  * </pre>
  */
 final class LogView {
@@ -26,12 +25,13 @@ final class LogView {
     private final Configurations configurations;
     private LogPosition base;
 
-    /** The base as the disk was told it. */
+    /**
+     * The base last submitted to storage.
+     */
     private LogPosition diskBase;
 
     /**
-     * First index and term of each run of equal terms, ascending, all of them behind the base; only
-     * the first {@code runs} count.
+     * The first index and the term of each run after the base, ascending. The first {@code runs} elements are valid.
      */
     private long[] runIndex;
 
@@ -41,12 +41,13 @@ final class LogView {
     private long lastIndex;
 
     /**
-     * A ring of the entries from {@code cacheFrom} to {@code lastIndex}; an entry's place is its
-     * index masked.
+     * A ring buffer of the entries from {@code cacheFrom} to {@code lastIndex}.
      */
     private Entry[] ring = new Entry[LEAST_RING];
 
-    /** For each entry of the ring the bytes of all cached entries up to and with it. */
+    /**
+     * Cumulative sizes of the entries in the ring.
+     */
     private long[] bytesUpTo = new long[LEAST_RING];
 
     private long cacheFrom;
@@ -85,13 +86,15 @@ final class LogView {
         return lastIndex == base.index() ? base : new LogPosition(runTerm[runs - 1], lastIndex);
     }
 
-    /** No timestamp that was ever in this log is greater; a leader's next one isn't smaller. */
+    /**
+     * Returns an upper bound on every timestamp that has been in this log.
+     */
     long newestTimestampMillis() {
         return newestTimestampMillis;
     }
 
     /**
-     * The term of the entry at the index; -1 when the log doesn't reach there, or no longer does.
+     * Returns the term at the index, or -1 if it is before the base or after the last entry.
      */
     long termAt(long index) {
         if (index == base.index()) {
@@ -112,8 +115,7 @@ final class LogView {
     }
 
     /**
-     * The last position at or before the given one whose term isn't greater: where two logs, one of
-     * which holds {@code position}, may still agree.
+     * Returns the last position whose index and term do not exceed the given ones: the last at which this log may match a log that contains {@code position}.
      */
     LogPosition lastAtOrBefore(LogPosition position) {
         long index = Math.min(position.index(), lastIndex);
@@ -125,9 +127,11 @@ final class LogView {
         return run < 0 ? base : new LogPosition(runTerm[run], index);
     }
 
-    /** The last index at which this log and that of whoever gave the hint may agree. */
+    /**
+     * Returns the last index at which this log may match that of the hint's sender.
+     */
     long agreement(LogPosition hint) {
-        // Below the base nothing is known, and a snapshot is needed wherever they agree there.
+        // Terms before the base are unknown, and any match there needs a snapshot anyway.
         return hint.index() < base.index() ? hint.index() : lastAtOrBefore(hint).index();
     }
 
@@ -151,7 +155,9 @@ final class LogView {
         }
     }
 
-    /** A copy of an entry that the log holds and the disk had damaged. */
+    /**
+     * Takes the timestamp and configuration from the replacement for a corrupt entry.
+     */
     void repaired(Entry copy) {
         newestTimestampMillis = Math.max(newestTimestampMillis, copy.timestampMillis());
         if (copy.kind() == EntryKind.CONFIGURATION) {
@@ -160,8 +166,7 @@ final class LogView {
     }
 
     /**
-     * The first of some entries that were read back, as far as they are this log's: what was asked
-     * for in an earlier role may have been overwritten since, and a snapshot may stand for it.
+     * Returns the prefix of loaded entries that is still in this log. Entries may have been overwritten or compacted since they were requested.
      */
     List<Entry> stillHeld(List<Entry> entries) {
         int end = 0;
@@ -194,7 +199,7 @@ final class LogView {
     }
 
     /**
-     * Drops all entries up to a position that the log holds: a durable snapshot stands for them.
+     * Compacts the log up to a position that it contains and that a durable snapshot covers.
      */
     void moveBase(LogPosition position) {
         assert position.index() >= base.index() && holds(position)
@@ -215,10 +220,8 @@ final class LogView {
     }
 
     /**
-     * A durable snapshot takes the place of the log up to a position: where the log holds that, the
-     * rest stays; else nothing does.
-     *
-     * @param timestampMillis at least the timestamp of every entry up to there
+     * Replaces the log up to a position with a durable snapshot. Later entries stay only if the log contains that position.
+     * @param timestampMillis an upper bound on the timestamps that the snapshot covers
      */
     void restartAt(LogPosition position, long timestampMillis) {
         newestTimestampMillis = Math.max(newestTimestampMillis, timestampMillis);
@@ -236,7 +239,9 @@ final class LogView {
         persistFrom = lastIndex + 1;
     }
 
-    /** What the disk holds doesn't lead up to the position, so all of it goes. */
+    /**
+     * Discards the whole stored log, because it does not lead up to the position.
+     */
     private void clearDisk(LogPosition position) {
         if (persistFrom > diskBase.index() + 1 || truncateFrom != 0) {
             truncateFrom = diskBase.index() + 1;
@@ -257,34 +262,38 @@ final class LogView {
         }
     }
 
-    /** The first index whose entry is in memory. */
+    /**
+     * Returns the first cached index.
+     */
     long cacheFrom() {
         return cacheFrom;
     }
 
-    /** Whether the entry is in memory. */
     boolean caches(long index) {
         return index >= cacheFrom && index <= lastIndex;
     }
 
-    /** The bytes of the log from a cached entry to the end. */
+    /**
+     * Returns the size of the log from a cached entry to the end.
+     */
     long bytesFrom(long index) {
         return bytes(index, lastIndex);
     }
 
-    /** The bytes of cached entries, both ends included. */
+    /**
+     * Returns the size of a range of cached entries, both ends included.
+     */
     long bytes(long from, long to) {
         return bytesUpTo[slot(to)] - bytesUpTo[slot(from)] + cached(from).weightBytes();
     }
 
     Entry cached(long index) {
-        assert caches(index) : index + " isn't cached, " + cacheFrom + ".." + lastIndex + " are";
+        assert caches(index) : index + " is outside the cached range " + cacheFrom + ".." + lastIndex;
         return ring[slot(index)];
     }
 
     /**
-     * Cached entries from an index on: at least one, until {@code to} or until the next would pass
-     * the bytes.
+     * Returns cached entries from {@code from} to at most {@code to}, within the size limit but at least one.
      */
     List<Entry> cached(long from, long to, long maxBytes) {
         long end = from;
@@ -300,7 +309,9 @@ final class LogView {
         return entries;
     }
 
-    /** Forgets the oldest entries up to an index, while more bytes than the limit are cached. */
+    /**
+     * Evicts the oldest entries up to an index while the cache exceeds the limit.
+     */
     void evict(long upTo, long limitBytes) {
         while (cacheBytes > limitBytes && cacheFrom <= upTo && cacheFrom < persistFrom) {
             cacheBytes -= ring[slot(cacheFrom)].weightBytes();
@@ -309,7 +320,9 @@ final class LogView {
         }
     }
 
-    /** The same for all of them, with the room that they took. */
+    /**
+     * Evicts all entries up to an index and shrinks the ring if it is empty.
+     */
     void evictAll(long upTo) {
         evict(upTo, 0);
         if (cacheFrom > lastIndex && ring.length > LEAST_RING) {
@@ -322,29 +335,36 @@ final class LogView {
         return cacheBytes;
     }
 
-    /** Whether something was dropped since {@link #takeTruncation} and {@link #takeBase}. */
+    /**
+     * Returns whether a truncation or new base has yet to be submitted to storage.
+     */
     boolean isCut() {
         return truncateFrom != 0 || !base.equals(diskBase);
     }
 
-    /** Whether something was appended since {@link #takeUnpersisted}. */
+    /**
+     * Returns whether entries were appended since {@link #takeUnpersisted}.
+     */
     boolean hasEntriesToGive() {
         return persistFrom <= lastIndex;
     }
 
-    /** The end of what the disk was given. */
+    /**
+     * Returns the last index submitted to storage.
+     */
     long givenIndex() {
         return persistFrom - 1;
     }
 
-    /** The position at an index of this log, its base included. */
+    /**
+     * Returns the position at an index of this log, including its base.
+     */
     LogPosition positionAt(long index) {
         return index == base.index() ? base : new LogPosition(termAt(index), index);
     }
 
     /**
-     * The disk has refused something that it was given: it is to be given all that it lacks. Up to
-     * the last position that both hold they are the same, as any two logs are.
+     * After storage rejected a write, resubmits everything after the last position that both logs contain. By the Log Matching Property they are equal up to there.
      */
     void resumeBehind(WrittenLog disk) {
         diskBase = disk.base();
@@ -356,17 +376,21 @@ final class LogView {
         long kept = leadsToBase ? same : diskBase.index();
         truncateFrom = disk.lastIndex() > kept ? kept + 1 : 0;
         persistFrom = Math.max(same, base.index()) + 1;
-        assert persistFrom >= cacheFrom : persistFrom + " isn't cached, from " + cacheFrom;
+        assert persistFrom >= cacheFrom : persistFrom + " is before the first cached index " + cacheFrom;
     }
 
-    /** The first index that the disk must drop; 0 for none. */
+    /**
+     * Returns and clears the first index that storage must truncate; 0 for none.
+     */
     long takeTruncation() {
         long taken = truncateFrom;
         truncateFrom = 0;
         return taken;
     }
 
-    /** The base, when the disk hasn't been told it yet; else null. */
+    /**
+     * Returns the base if it changed since the last call, otherwise null.
+     */
     @Nullable LogPosition takeBase() {
         if (base.equals(diskBase)) {
             return null;
@@ -375,7 +399,9 @@ final class LogView {
         return base;
     }
 
-    /** The entries that the disk hasn't been given yet. */
+    /**
+     * Returns the entries not yet submitted to storage, and marks them as submitted.
+     */
     List<Entry> takeUnpersisted() {
         if (persistFrom > lastIndex) {
             return List.of();

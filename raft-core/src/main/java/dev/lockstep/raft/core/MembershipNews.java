@@ -7,26 +7,27 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the host which configuration is at the log's end, whether it is committed, and whether this
- * replica is only what is left of a member that the configuration names, or can't read all of its
- * log.
+ * Notifies the host of the current configuration and whether it is committed. Also warns while bootstrap is waiting, the configuration names another incarnation of this node, or the log is corrupt.
  */
 final class MembershipNews {
     private final RaftCore core;
 
-    /** Why this replica isn't the one that this host had before; null when it is the first. */
+    /**
+     * The fault for which this replica was reset with a new incarnation, or null.
+     */
     private final @Nullable Fault beganAnew;
 
     private long told;
     private boolean toldCommitted;
 
     /**
-     * Why this replica is no member though its node is, or is to be; null when it is one, or isn't
-     * meant to be.
+     * Why this replica is not a member although its node is or should be; otherwise null.
      */
     private @Nullable Fault stranger;
 
-    /** The warning that stands. */
+    /**
+     * The warning last reported.
+     */
     private @Nullable Fault warned;
 
     MembershipNews(RaftCore core, @Nullable Fault beganAnew) {
@@ -34,14 +35,17 @@ final class MembershipNews {
         this.beganAnew = beganAnew;
     }
 
-    /** Adds an effect if there is news since the last call. */
+    /**
+     * Emits effects for anything that changed since the last call.
+     */
     void tell() {
         if (!core.configurations.isEmpty()) {
             tellConfiguration();
         } else if (beganAnew != null) {
             stranger = beganAnew;
         }
-        // Who has lost a snapshot may know the founders only, and its node by an earlier name.
+        // A replica that lost its snapshot may know only the initial configuration, which may name
+        // an earlier incarnation of its node.
         Fault now = stranger != null && !core.repair.lacksState() ? stranger : core.repair.fault();
         if (!Objects.equals(now, warned)) {
             warned = now;
@@ -69,12 +73,16 @@ final class MembershipNews {
         }
     }
 
-    /** The group names another incarnation of this node. */
+    /**
+     * Warns that the group names another incarnation of this node.
+     */
     void warn(ReplicaId named) {
         stranger = amnesia(named);
     }
 
-    /** For whom the founding of the group waits; null when it doesn't. */
+    /**
+     * Sets the warning that bootstrap is waiting; null clears it.
+     */
     void waits(@Nullable Fault forWhom) {
         if (stranger == null || stranger.code() == Fault.Code.FOUNDING_WAITS) {
             stranger = forWhom;
@@ -84,16 +92,6 @@ final class MembershipNews {
     private Fault amnesia(ReplicaId named) {
         return new Fault(
                 Fault.Code.AMNESIA,
-                "the group knows node "
-                        + core.self.node()
-                        + " as "
-                        + named
-                        + ", but this directory is another, "
-                        + core.self
-                        + ". The votes and entries of that member aren't here, so this replica isn't that member: it has"
-                        + " no vote and counts for nothing. If the member's own directory still exists, start from"
-                        + " it. Else replace the node by a change of the membership, which needs a majority of the"
-                        + " other members; it becomes a voter again once it has caught up. Where the group was never"
-                        + " founded completely, empty the directories of all founders and start again.");
+                "the group knows node " + core.self.node() + " as " + named + ", but this directory belongs to " + core.self + ". It lacks that member's votes and entries, so this replica has no " + "vote and counts towards no quorum. If the member's directory still " + "exists, restart with it. Otherwise replace the node through a " + "membership change, which needs a majority of the other members; it " + "becomes a voter again once it has caught up. If bootstrap never " + "completed, empty the directories of all initial voters and start " + "again.");
     }
 }

@@ -17,12 +17,9 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * An older group of the same name. Who lost its directory, and knows of no host but those that
- * found the group, founds a second one; it is to stop as soon as it hears of the first.
+ * Detects a group that was bootstrapped twice. A node that lost its directory and knows only the initial voters creates a second group with the same name, and must halt when it learns of the first.
  *
- * <p>Who votes alone asks each host that it meets what it holds, and takes no orders from a
- * stranger before it has answered: entries of two groups can have the same positions. That holds
- * nobody up, since nobody else can lead its group.
+ * <p>A sole voter requests the bootstrap record of each host that it connects to. It ignores leader and candidate messages from a non-member until that replica has responded, because entries of two groups can have equal positions. This delays nothing, since only the sole voter can lead its group.
  */
 final class Namesake {
     private final RaftCore core;
@@ -31,24 +28,30 @@ final class Namesake {
         this.core = core;
     }
 
-    /** Those who were known at the start may have been there before this replica. */
+    /**
+     * Queries the hosts known at startup, which may be older than this replica.
+     */
     void meetAll() {
         core.founding.others().forEach(this::met);
     }
 
-    /** A host can be reached. */
+    /**
+     * Queries a reachable host that is not a member.
+     */
     void met(NodeId node) {
         if (votesAlone() && core.membership().on(node) == null) {
             ask(node);
         }
     }
 
-    /** Whether the message is to be dropped, since it may be of a member of the older group. */
+    /**
+     * Returns whether to drop a message because it may come from the older group.
+     */
     boolean isSuspect(ReplicaId from, Message message) {
         if (!isOrder(message)
                 || !votesAlone()
                 || core.membership().contains(from)
-                || from.equals(core.leader()) // which made this one the last voter
+                || from.equals(core.leader()) // it made this replica the sole voter
                 || from.equals(core.outsiders.on(from.node(), core.membership()))) {
             return false;
         }
@@ -56,7 +59,6 @@ final class Namesake {
         return true;
     }
 
-    /** What a leader says, or one that wants to be. */
     private static boolean isOrder(Message message) {
         return message instanceof AppendEntries
                 || message instanceof Heartbeat
@@ -83,9 +85,7 @@ final class Namesake {
     }
 
     /**
-     * Whether it comes from a group that another replica of this node founded, which stops this one
-     * while it votes alone, or isn't sure of its own founding. A group that has more voters goes on
-     * whatever a host says that was left behind by an older one.
+     * Halts and returns true if the message comes from a group that another incarnation of this node bootstrapped. This applies only to a sole voter or during bootstrap: a larger group ignores hosts left over from an older one.
      */
     boolean isOfAnother(ReplicaId from, FoundingState state) {
         Founding held = core.founding.held();
@@ -109,21 +109,6 @@ final class Namesake {
     private Fault foundedTwice(ReplicaId former, ReplicaId from, Founding held, Founding theirs) {
         return new Fault(
                 Fault.Code.FOUNDING_MISMATCH,
-                core.self
-                        + " founded its group, "
-                        + held.uuid()
-                        + ", and "
-                        + from
-                        + " is of another one of the same name, "
-                        + theirs.uuid()
-                        + ", which "
-                        + former
-                        + " founded on this node with another directory. Neither holds what the other"
-                        + " acknowledged. This replica has stopped; nothing was erased. Where this"
-                        + " directory took the place of a lost one, the other group is the real one:"
-                        + " keep this directory aside, start the node with an empty one and with the"
-                        + " other hosts among its peers, and replace it by a change of the membership."
-                        + " Where the node had been started by mistake without its directory, this is"
-                        + " the real one: begin anew on the hosts that joined the other");
+                core.self + " bootstrapped group " + held.uuid() + ", but " + from + " belongs to another group of the same name, " + theirs.uuid() + ", which " + former + " bootstrapped on this node with another directory. Neither group has" + " the other's acknowledged writes. This replica has stopped; nothing " + "was erased. If this directory replaced a lost one, the other group " + "is the real one: move this directory aside, start the node with an " + "empty one and the other hosts as peers, and replace it through a " + "membership change. If the node was earlier started without its " + "directory by mistake, this group is the real one: start with empty " + "directories on the hosts that joined the other.");
     }
 }

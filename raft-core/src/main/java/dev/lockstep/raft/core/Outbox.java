@@ -11,15 +11,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Collects the effects of the events between two drains. All that must become durable is merged
- * into one persist, which is handed out first; so a message that waits for "every persist before
- * it" waits for that one too.
+ * Collects effects between two drains. All changes to durable state are merged into one persist that is emitted first, so a message that waits for every earlier persist also waits for that one.
  */
 final class Outbox {
     private final RaftCore core;
     private ArrayList<Effect> effects = new ArrayList<>();
 
-    /** Those that are being handed out: none runs twice, whatever the runner throws. */
+    /**
+     * The effects being drained. None runs twice, even if the runner throws.
+     */
     private ArrayList<Effect> leaving = new ArrayList<>();
 
     private boolean hardStateChanged;
@@ -38,7 +38,9 @@ final class Outbox {
         foundingChanged = true;
     }
 
-    /** Gives up the room that it once needed. */
+    /**
+     * Releases unused capacity.
+     */
     void shrink() {
         effects.trimToSize();
         leaving.trimToSize();
@@ -51,22 +53,22 @@ final class Outbox {
     }
 
     /**
-     * Sends what promises nothing but the term that it names; that must be durable, or it could be
-     * denied later.
+     * Sends a message once the current term is durable, so that a restart cannot undo that term.
      */
     void send(ReplicaId to, Message message) {
         add(new Effect.Send(to, message, !core.disk.termIsDurable()));
     }
 
     /**
-     * Sends what promises that everything decided so far is durable: a vote, an acknowledgement, a
-     * candidacy.
+     * Sends a message once all changes so far are durable: a vote, acknowledgement or vote request.
      */
     void sendDurably(ReplicaId to, Message message) {
         add(new Effect.Send(to, message, true));
     }
 
-    /** Nothing that was not drained yet leaves any more: a halted replica promises nothing. */
+    /**
+     * Discards all pending effects and ignores later ones: a halted replica must promise nothing.
+     */
     void halt(Fault fault) {
         leaving.clear();
         effects.clear();
@@ -74,9 +76,11 @@ final class Outbox {
         halted = true;
     }
 
-    /** Tells those who follow that there is nobody to follow any more; it promises nothing. */
+    /**
+     * Notifies the followers that their leader resigned. This promises nothing, so it works after a halt.
+     */
     void resign(Followers followers) {
-        int at = 0; // before the halt, if that is why
+        int at = 0; // before a Halt effect, which must be last
         for (Progress follower : followers) {
             effects.add(
                     at++, new Effect.Send(follower.replica, new Resignation(core.term()), false));
@@ -91,8 +95,7 @@ final class Outbox {
     }
 
     /**
-     * The disk has refused what it was given last; entries see to themselves. What was to wait for
-     * it is not sent: to lose a message is nothing new.
+     * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
      */
     void writeAgain(boolean isFounded) {
         effects.removeIf(effect -> effect instanceof Effect.Send send && send.afterPersist());
@@ -101,8 +104,7 @@ final class Outbox {
     }
 
     /**
-     * The runner may step the core: what that asks for leaves behind a persist of its own, if it
-     * needs one.
+     * Runs all pending effects. If the runner steps the core, the new effects follow their own persist.
      */
     void drainTo(Effect.Runner runner) {
         do {

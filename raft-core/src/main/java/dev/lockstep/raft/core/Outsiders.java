@@ -7,9 +7,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicas that hold the group's founding and said so: who asks to be a member names a node, and
- * here stands which incarnation lives there. One may have become a member since: the configuration
- * says who is one.
+ * The replicas that announced themselves as non-members. A membership change names a node, and this class supplies its incarnation. A recorded replica may have become a member since.
  */
 final class Outsiders {
     private final TreeMap<NodeId, Heard> heard = new TreeMap<>();
@@ -21,15 +19,16 @@ final class Outsiders {
     }
 
     /**
-     * Who was heard last from the node and isn't a member; null when nobody was. Its directory may
-     * have been replaced since, and with it the incarnation.
+     * Returns the non-member last heard from on the node, or null. Its directory, and so its incarnation, may have changed since.
      */
     @Nullable ReplicaId on(NodeId node, Membership membership) {
         Heard last = heard.get(node);
         return last == null || membership.contains(last.replica) ? null : last.replica;
     }
 
-    /** The same, but only who was heard since then. */
+    /**
+     * Returns the non-member heard from on the node since the given time, or null.
+     */
     @Nullable ReplicaId on(NodeId node, Membership membership, long sinceNanos) {
         Heard last = heard.get(node);
         return last == null || last.heardNanos < sinceNanos ? null : on(node, membership);

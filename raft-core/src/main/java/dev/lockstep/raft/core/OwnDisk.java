@@ -6,8 +6,7 @@ import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.WrittenLog;
 
 /**
- * What this replica's disk has attested, and whether it takes more. What the replica counts as
- * held, for an acknowledgement, a vote or a majority, goes by this, not by the log in memory.
+ * Tracks how much of the log is durable locally and whether the disk accepts more. Acknowledgements, votes and quorums rely on this rather than on the log in memory.
  */
 final class OwnDisk {
     private final RaftCore core;
@@ -16,8 +15,7 @@ final class OwnDisk {
     private long durableTerm;
 
     /**
-     * The end of the log's part that is attested durable in this term; 0 until the term's first
-     * token is back.
+     * The last index confirmed durable in this term; 0 until the term's first persist completes.
      */
     private long durableIndex;
 
@@ -37,24 +35,29 @@ final class OwnDisk {
         return durableTerm == core.term();
     }
 
-    /** What room this host has for its log. */
+    /**
+     * Returns the host's free-space status for the log.
+     */
     LogRoom room() {
         return room;
     }
 
-    /** Whether entries can be made durable here; terms and votes can while they can't. */
+    /**
+     * Returns whether the disk is too full for entries. Terms and votes can still be persisted.
+     */
     boolean isFull() {
         return room == LogRoom.DISK_FULL;
     }
 
-    /** Whether the disk has refused entries, so that it is given none until there is room. */
+    /**
+     * Returns whether storage rejected a write, so that entries are withheld until there is space.
+     */
     boolean withholdsEntries() {
         return withholdsEntries;
     }
 
     /**
-     * The end of what is durable, or will be before any message leaves that waits for the disk:
-     * what this replica may claim to hold. Entries behind it are as good as lost in a restart.
+     * Returns the last position that this replica may claim to have: it is durable before any message that waits for the disk is sent. Later entries are treated as if lost in a restart.
      */
     LogPosition writableLast() {
         return withholdsEntries ? core.log.positionAt(core.log.givenIndex()) : core.log.last();
@@ -78,7 +81,7 @@ final class OwnDisk {
         room = now;
         core.health.diskFull(isFull());
         if (isFull() && core.behaviour() instanceof Leader) {
-            core.behaviour().onUse(null, false); // it should hand over
+            core.behaviour().onUse(null, false); // it should transfer leadership
         }
         if (withholdsEntries && !isFull()) {
             withholdsEntries = false;
@@ -87,8 +90,7 @@ final class OwnDisk {
     }
 
     /**
-     * It is given again what it lacks; entries not before there is room. What it should have kept
-     * promises for is not said.
+     * Resubmits the state that storage rejected, and entries once there is space. Messages that depended on the write are dropped.
      */
     void refused(WrittenLog held) {
         roomChanged(LogRoom.DISK_FULL);
@@ -100,12 +102,13 @@ final class OwnDisk {
         core.behaviour().acknowledgeAgain();
     }
 
-    /** Nothing of the log is attested in the new term yet. */
+    /**
+     * Resets the durable index, which each term confirms again.
+     */
     void newTerm() {
         durableIndex = 0;
     }
 
-    /** What was attested of a dropped suffix is no longer in the log. */
     void truncatedFrom(long index) {
         durableIndex = Math.min(durableIndex, index - 1);
     }

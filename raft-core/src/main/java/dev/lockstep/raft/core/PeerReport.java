@@ -4,7 +4,9 @@ import dev.lockstep.raft.model.PeerProgress;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tells what a leader knows of the others. Made when somebody asks, and kept nowhere. */
+/**
+ * Builds the leader's report on its followers, on demand.
+ */
 final class PeerReport {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -46,7 +48,9 @@ final class PeerReport {
         return core.log.caches(match + 1) ? core.log.bytesFrom(match + 1) : PeerProgress.UNKNOWN;
     }
 
-    /** By the clocks of leaders, which may differ; the entry itself may not be in memory. */
+    /**
+     * An estimate: the clocks of leaders may differ, and the first missing entry may not be cached.
+     */
     private long millisBehind(long match, long nowNanos) {
         if (match == core.log.lastIndex()) {
             return 0;

@@ -5,9 +5,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import java.util.TreeSet;
 
 /**
- * Whether this replica is a member of the configuration at its log's end. One that isn't tells
- * every node that it knows of who it is, again and again, so that whoever leads can be asked to add
- * it.
+ * Announces a replica that is not in the current configuration to all known nodes, periodically, so that the leader can be asked to add it.
  */
 final class Presence {
     private final RaftCore core;
@@ -28,7 +26,9 @@ final class Presence {
         return member;
     }
 
-    /** When it is to be told again. */
+    /**
+     * Returns when the next announcement is due.
+     */
     long deadlineNanos() {
         return isMember() ? RaftCore.NO_DEADLINE : nextNanos;
     }
@@ -45,8 +45,8 @@ final class Presence {
         }
         ReplicaId leader = core.leader();
         if (leader != null) {
-            // One that lost its log is still sent the leader's heartbeats, and may know nobody who
-            // has joined since the founding, that leader among them.
+            // A replica that lost its log still receives heartbeats, but may not know the members
+            // added since bootstrap, including the leader.
             nodes.add(leader.node());
         }
         nodes.remove(core.self.node());

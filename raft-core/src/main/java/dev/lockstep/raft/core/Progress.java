@@ -7,37 +7,48 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * What the leader knows of one follower's log, and what it has sent and not seen answered.
+ * The leader's view of one follower's log and of the messages in flight to it.
  *
- * <p>While <em>probing</em> it doesn't know where the logs agree, and sends one message at a time.
- * While <em>replicating</em> it sends ahead, within a window of messages and bytes.
+ * <p>While <em>probing</em>, the leader does not know where the logs match and sends one message at a time. While <em>replicating</em>, it pipelines within a window of messages and bytes.
  */
 final class Progress {
     private static final int MOST_DOUBLINGS = 4;
 
     final ReplicaId replica;
 
-    /** The follower durably holds the leader's log up to here; never goes back. */
+    /**
+     * The follower has persisted the leader's log up to this index. Never decreases.
+     */
     private long match;
 
-    /** What the invariants saw last. */
+    /**
+     * The match index at the last invariant check.
+     */
     private long matchBefore;
 
-    /** The index to send next; everything from {@code match + 1} to before it is on its way. */
+    /**
+     * The next index to send. While replicating, the entries between match and next are in flight.
+     */
     private long next;
 
     private boolean probing = true;
 
-    /** Probing, and the one message that is allowed is on its way. */
+    /**
+     * Whether a probe is in flight.
+     */
     private boolean probeSent;
 
-    /** The transport didn't take the last message: none is tried until {@link #tryAgain}. */
+    /**
+     * Whether sending is paused until {@link #tryAgain} because the transport rejected a message.
+     */
     private boolean held;
 
     private final ArrayDeque<InFlight> window = new ArrayDeque<>(1);
     private long inFlightBytes;
 
-    /** Since when something is on its way, or could not leave, and no acknowledgement has come. */
+    /**
+     * When the wait for the next acknowledgement began.
+     */
     private long waitingSinceNanos;
 
     private final AnswerTime answerTime = new AnswerTime();
@@ -49,24 +60,34 @@ final class Progress {
     private long stalledMillis;
     private int priority;
 
-    /** Until when it elects nobody else, on this leader's clock. */
+    /**
+     * When the follower's lease promise expires, on the leader's clock.
+     */
     private long promisedUntilNanos = LeaseKeeper.NEVER;
 
-    /** The index from which on entries are being read back; 0 while none are. */
+    /**
+     * The first index being loaded from disk for this follower, or 0.
+     */
     private long loadingFrom;
 
     /**
-     * Since when the snapshot that was offered is unanswered; meaningful while {@code offers > 0}.
+     * When a snapshot was last offered; valid while {@code offers > 0}.
      */
     private long offeredNanos;
 
-    /** How often a snapshot was offered without anything coming of it. */
+    /**
+     * The number of snapshot offers without a response.
+     */
     private int offers;
 
-    /** The snapshot that was offered first, which it may still be fetching; 0 for none. */
+    /**
+     * The index of the first snapshot offered, which the follower may still be fetching, or 0.
+     */
     private long fetching;
 
-    /** The last of the leader's questions that it answered by falling asleep. */
+    /**
+     * The last quiescence attempt that the follower accepted.
+     */
     private long sleepsIn;
 
     private record InFlight(long last, long bytes) {}
@@ -77,7 +98,9 @@ final class Progress {
         this.heardNanos = nowNanos;
     }
 
-    /** Nobody is there any more to whom a message could be sent. */
+    /**
+     * Returns whether another incarnation has taken this follower's node.
+     */
     boolean isReplaced() {
         return replaced;
     }
@@ -90,7 +113,9 @@ final class Progress {
         return match;
     }
 
-    /** Since it was last asked; for {@link Invariants}. */
+    /**
+     * Checks that the match index has not decreased since the last call.
+     */
     boolean matchHasNotGoneBack() {
         boolean holds = match >= matchBefore;
         matchBefore = match;
@@ -133,7 +158,9 @@ final class Progress {
         return sleepsIn == attempt;
     }
 
-    /** Whether it holds the log up to that index and nothing is on its way to it. */
+    /**
+     * Returns whether the follower is healthy and matches up to the index with nothing in flight.
+     */
     boolean isSettledAt(long index) {
         return !replaced
                 && !probing
@@ -163,7 +190,9 @@ final class Progress {
         return priority;
     }
 
-    /** Of two that are fit to lead: by priority, then by how much of the log it holds. */
+    /**
+     * Compares possible leaders by priority, then by match index.
+     */
     boolean isBetterThan(Progress other) {
         return priority != other.priority ? priority > other.priority : match > other.match;
     }
@@ -180,12 +209,16 @@ final class Progress {
         promisedUntilNanos = LeaseKeeper.NEVER;
     }
 
-    /** Entries from an index on are being read back; until they are here, nothing is sent. */
+    /**
+     * Pauses sending while the entries from this index on are loaded.
+     */
     void loading(long from) {
         loadingFrom = from;
     }
 
-    /** Whether the entries that were read from an index on are those to send next. */
+    /**
+     * Ends the pause and returns whether the loaded entries are the next to send.
+     */
     boolean loaded(long from) {
         if (loadingFrom != from) {
             return false;
@@ -194,12 +227,14 @@ final class Progress {
         return from == next;
     }
 
-    /** Whether another message may leave. */
+    /**
+     * Returns whether another message may be sent.
+     */
     boolean hasRoom(RaftOptions options) {
         if (replaced || held) {
             return false;
         }
-        if (loadingFrom == next) { // else an acknowledgement has overtaken the reading
+        if (loadingFrom == next) { // they differ if an acknowledgement overtook the load
             return false;
         }
         return probing
@@ -208,7 +243,9 @@ final class Progress {
                         && inFlightBytes < options.maxInflightBytes();
     }
 
-    /** Entries from {@link #next} on, or none, have left. */
+    /**
+     * Records an append, possibly empty, that starts at {@link #next}.
+     */
     void sent(List<Entry> entries, long nowNanos) {
         if (window.isEmpty() && !probeSent) {
             waitingSinceNanos = nowNanos;
@@ -228,12 +265,11 @@ final class Progress {
     }
 
     /**
-     * What begins at that index was not sent. It and all behind it leave again when there is a
-     * chance that the transport takes it, and count as on their way no longer.
+     * Records that the transport rejected the append starting at this index. It and all later appends leave the window and are sent again after {@link #tryAgain}.
      */
     void unsent(long from) {
         if (from <= match || from > next || probing && from != next) {
-            return; // late: since then another place was tried, or more was accepted
+            return; // stale: the probe or the match index has moved since
         }
         held = true;
         answerTime.forget();
@@ -247,14 +283,15 @@ final class Progress {
         next = from;
     }
 
-    /** Time has passed, or an acknowledgement shows that what was queued has left. */
+    /**
+     * Resumes sending, after a delay or an acknowledgement that shows the queue is draining.
+     */
     void tryAgain() {
         held = false;
     }
 
     /**
-     * The follower holds everything up to an index; acknowledgements may come late, repeated or out
-     * of order.
+     * Records an acknowledgement, which may be delayed, duplicated or reordered.
      */
     void accepted(long index, long nowNanos) {
         if (probing && index >= match) {
@@ -273,21 +310,19 @@ final class Progress {
     }
 
     /**
-     * The follower refused an append after {@code previous}.
-     *
-     * @param agreement the last index at which the logs may agree, as the follower's hint tells
+     * Records that the follower rejected the append after {@code previous}.
+     * @param agreement the last index at which the logs may match, from the follower's hint
      */
     void rejected(long previous, long agreement) {
         if (previous <= match || (probing && previous != next - 1)) {
-            return; // late: since then the follower has accepted more, or another place was tried
+            return; // stale: the probe or the match index has moved since
         }
         answerTime.forget();
         probeFrom(Math.min(agreement, previous - 1) + 1);
     }
 
     /**
-     * Whether a snapshot may be offered, for the first time or again: who isn't heard is told less
-     * and less often.
+     * Returns whether a snapshot offer is due. Offers to a silent follower back off exponentially.
      */
     boolean mayBeOffered(long nowNanos, long patienceNanos) {
         boolean heardSince = heardNanos >= offeredNanos;
@@ -296,8 +331,9 @@ final class Progress {
     }
 
     /**
-     * @param snapshot the index of the one that was offered
-     * @param base where the log begins now: what is behind that leads nowhere
+     * Records a snapshot offer.
+     * @param snapshot the index of the offered snapshot
+     * @param base the base of the leader's log; an older snapshot is useless
      */
     void offered(long nowNanos, long snapshot, long base) {
         offers = heardNanos >= offeredNanos ? 1 : offers + 1;
@@ -305,23 +341,27 @@ final class Progress {
         fetching = fetching < base || fetching == 0 ? snapshot : fetching;
     }
 
-    /** The index of the snapshot that it was offered and doesn't have yet; 0 for none. */
+    /**
+     * Returns the index of the offered snapshot that the follower does not have yet, or 0.
+     */
     long fetching() {
         return fetching;
     }
 
     /**
-     * There is a new connection to its host: what was sent is lost, and it answers quickly again.
+     * Handles a new connection: messages in flight are lost and the timeout estimate is reset.
      */
     void connected() {
         probeAgain();
         answerTime.beginAnew();
     }
 
-    /** What was sent may be lost: begin again behind what the follower is known to hold. */
+    /**
+     * Probes again, because messages in flight may be lost.
+     */
     void probeAgain() {
         offers = 0;
-        if (!held) { // else nothing has left that could be on its way still
+        if (!held) { // if paused, nothing was sent, so this is no retransmission
             answerTime.askedAgain();
         }
         tryAgain();
@@ -333,9 +373,8 @@ final class Progress {
     }
 
     /**
-     * Whether what is on its way has been unanswered for so long that it may be lost.
-     *
-     * @param patienceNanos for one that answers at once
+     * Returns whether the retransmission timeout has expired.
+     * @param patienceNanos the minimum timeout
      */
     boolean isStuck(long nowNanos, long patienceNanos) {
         return (held || probeSent || !window.isEmpty())

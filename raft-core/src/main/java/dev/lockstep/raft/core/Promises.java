@@ -1,15 +1,14 @@
 package dev.lockstep.raft.core;
 
 /**
- * What a server has promised to leaders: to give no vote for a while, not even its own, except in a
- * campaign that the leader itself asked for. It survives whatever role and term come next; and
- * since a restart forgets it, the longest promise ever given is durable before it is given, and
- * waited out at every start, whatever the options are then.
+ * A follower's side of a lease: its promise not to vote for a while, even for itself, except in a campaign that the leader requested. The promise outlasts changes of role and term. A restart forgets it, so the longest duration is persisted before it is promised and waited out at every start, whatever the options are then.
  */
 final class Promises {
     private final RaftCore core;
 
-    /** The longest promise that is on disk. */
+    /**
+     * The longest promise duration that is on disk.
+     */
     private long durableNanos;
 
     private long untilNanos;
@@ -21,7 +20,7 @@ final class Promises {
     }
 
     /**
-     * A leader's heartbeat is being answered: for how long this server refuses votes; 0 for not.
+     * Makes a promise for a heartbeat response and returns its duration, or 0 for none.
      */
     long give() {
         if (!core.options.leaseReads()) {
@@ -42,7 +41,9 @@ final class Promises {
         durableNanos = Math.max(durableNanos, longestNanos);
     }
 
-    /** Whether a vote, the own one included, would break a promise now. */
+    /**
+     * Returns whether voting now, even for this replica, would break a promise.
+     */
     boolean hold() {
         return untilNanos - core.now() > 0;
     }

@@ -32,19 +32,16 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica's whole protocol as a pure state machine: events go in by {@link #step}, effects come
- * out by {@link #drainEffects}, and nothing else happens. It has no thread, clock or I/O; given the
- * same seed and the same events at the same times it does the same.
+ * One replica's protocol as a pure state machine: {@link #step} takes events and {@link #drainEffects} emits effects. It has no thread, clock or I/O, so the same seed and the same timed events give the same effects.
  *
- * <p>This class holds what every role shares (hard state, log, commit index) and the rules that
- * hold in every role (§3.3: who sees a later term becomes a follower in it). The roles are {@link
- * FoundingRole}, {@link Follower}, {@link Candidate} and {@link Leader}; {@link Voter} answers
- * requests for votes, {@link CommitQueue} hands committed entries to the state machine.
+ * <p>This class only dispatches. {@link RaftState} holds the components that outlive a role, {@link RoleManager} holds the current role, and {@link MessageDispatcher} routes messages.
  *
- * <p>Not thread-safe: the caller sees to it that one thread at a time is inside.
+ * <p>Not thread-safe.
  */
 public final class RaftCore {
-    /** What {@link #deadlineNanos} returns when time alone changes nothing. */
+    /**
+     * The value of {@link #deadlineNanos} when no timer is running.
+     */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
     final ReplicaId self;
@@ -90,14 +87,11 @@ public final class RaftCore {
     private long wallMillis;
 
     /**
-     * Takes up a replica where its disk left it.
-     *
-     * @param initialNodes the nodes that found the group, this one included; they matter until it
-     *     is founded
-     * @param others all other hosts that are known; the group isn't founded before each has said
-     *     that it holds nothing of it
-     * @param seed of election timeouts and drawn ids
-     * @param nowNanos the time on the clock of all later {@link #step}s
+     * Creates the core from a replica's recovered state.
+     * @param initialNodes the initial voters, used for bootstrap
+     * @param others all other known hosts, which bootstrap asks whether they already have the group
+     * @param seed the seed for election timeouts and generated ids
+     * @param nowNanos the current time on the clock of {@link #step}
      */
     public RaftCore(
             RecoveredReplica recovered,
@@ -137,14 +131,16 @@ public final class RaftCore {
         behaviour.onEnter();
         namesake.meetAll();
         if (ownState != null) {
-            commits.commitTo(ownState.index()); // what was applied is committed
+            commits.commitTo(ownState.index()); // applied entries are committed
             if (hardState.term() > 0) {
-                outbox.probeDisk(); // it attests the log, of which nothing is applied before
+                outbox.probeDisk(); // applying waits for a persist to confirm the log
             }
         }
     }
 
-    /** The same on a host that knows of no others than those that found the group. */
+    /**
+     * Creates the core on a host that knows only the initial voters.
+     */
     public RaftCore(
             RecoveredReplica recovered,
             List<NodeId> initialNodes,
@@ -171,10 +167,9 @@ public final class RaftCore {
     }
 
     /**
-     * Takes one event. Never blocks, and throws for nothing that a peer or a disk can cause.
-     *
-     * @param nowNanos of one monotonic clock; one that went back counts as the latest seen
-     * @param wallMillis milliseconds since 1970, for the timestamps of entries only
+     * Handles one event. Never blocks, and does not throw for anything that a peer or disk can cause.
+     * @param nowNanos monotonic time; an earlier value than before is treated as the latest seen
+     * @param wallMillis epoch time, used only for entry timestamps and to detect clock jumps
      */
     public void step(long nowNanos, long wallMillis, Event event) {
         if (fault != null) {
@@ -249,9 +244,7 @@ public final class RaftCore {
     }
 
     /**
-     * Hands out what the events since the last call ask for, in order, merged: one {@link
-     * Effect.Persist} for all of them, and one message per follower where several would say the
-     * same.
+     * Emits the effects of all events since the last call, in order. They are batched into one {@link Effect.Persist} and as few messages per follower as possible.
      */
     public void drainEffects(Effect.Runner runner) {
         if (fault == null) {
@@ -265,16 +258,14 @@ public final class RaftCore {
     }
 
     /**
-     * When it next wants a {@link Event.Wake}, on the clock of {@link #step}; {@link #NO_DEADLINE}
-     * for never.
+     * Returns when the next {@link Event.Wake} is due on the clock of {@link #step}, or {@link #NO_DEADLINE}.
      */
     public long deadlineNanos() {
         return fault != null ? NO_DEADLINE : behaviour.deadlineNanos();
     }
 
     /**
-     * Whether anything waits for this replica's own disk but messages: else it is enough to be told
-     * of {@link Event.Persisted} before the next event.
+     * Returns whether anything other than messages waits for the local disk. If not, {@link Event.Persisted} may be deferred until just before the next event.
      */
     public boolean awaitsDisk() {
         return ownState != null || repair.isNeeded() || behaviour.awaitsDisk();
@@ -289,33 +280,37 @@ public final class RaftCore {
     }
 
     /**
-     * Whether it waits for no time, since nobody uses the group: a follower trusts that the host of
-     * {@link #leader} is watched, and wants {@link Event.Suspected} when that is gone.
+     * Returns whether the replica is quiescent. A quiescent follower relies on {@link Event.Suspected} if the host of its {@link #leader} fails.
      */
     public boolean isAsleep() {
         return fault == null && behaviour.isAsleep();
     }
 
-    /** Whether it leads in its sleep, and those of that host didn't agree to it. */
+    /**
+     * Returns whether this is a quiescent leader whose follower on the host did not agree to quiesce.
+     */
     public boolean sleepsWithout(NodeId host) {
         return fault == null && behaviour.sleepsWithout(host);
     }
 
     /**
-     * Whether it isn't cut off from its own group.
-     *
-     * @param hosts whether one is connected
+     * Returns false if this replica leads and the connected hosts are not a quorum.
+     * @param hosts whether a host is connected
      */
     public boolean reachesQuorum(Predicate<NodeId> hosts) {
         return fault != null || behaviour.reachesQuorum(hosts);
     }
 
-    /** The leader of the current term, as far as known here. */
+    /**
+     * Returns the leader of the current term, or null if none is known.
+     */
     public @Nullable ReplicaId leader() {
         return leader.replica();
     }
 
-    /** Returns the configured founders and the bootstrap record that this replica holds. */
+    /**
+     * Returns the configured initial voters and the bootstrap record that this replica holds.
+     */
     public FoundingState foundingState() {
         return founding.state(true);
     }
@@ -349,7 +344,9 @@ public final class RaftCore {
         return fault;
     }
 
-    /** Whether it leads and can commit only with the help of witnesses. */
+    /**
+     * Returns whether this replica leads and its commits depend on witnesses.
+     */
     public boolean runsOnWitness() {
         return behaviour instanceof Leader leading
                 && fault == null
@@ -357,9 +354,8 @@ public final class RaftCore {
     }
 
     /**
-     * What a leader knows of every other replica; empty for whoever doesn't lead.
-     *
-     * @param nowNanos on the clock of {@link #step}
+     * Returns the progress of all other replicas; empty unless this replica leads.
+     * @param nowNanos the time on the clock of {@link #step}
      */
     public List<PeerProgress> peers(long nowNanos) {
         return behaviour instanceof Leader leading && fault == null
@@ -368,9 +364,7 @@ public final class RaftCore {
     }
 
     /**
-     * To whose nodes this leader could hand over though nothing is wrong with it: they keep up with
-     * its log, and would keep the leadership. None where it doesn't lead, or has begun to hand over
-     * or to change the members.
+     * Returns the nodes that are up to date and would keep leadership if given it. Empty unless this replica leads with no transfer or membership change in progress.
      */
     public List<NodeId> substitutes() {
         return behaviour instanceof Leader leading && fault == null
@@ -378,12 +372,16 @@ public final class RaftCore {
                 : List.of();
     }
 
-    /** Whether this leader has begun to hand over, and refuses to do so to anybody else. */
+    /**
+     * Returns whether a leadership transfer is in progress, so that another would be refused.
+     */
     public boolean isTransferring() {
         return behaviour instanceof Leader leading && fault == null && leading.isTransferring();
     }
 
-    /** The bytes of a leader's own term that aren't committed; 0 for whoever doesn't lead. */
+    /**
+     * Returns the size of this term's uncommitted entries; 0 unless this replica leads.
+     */
     public long uncommittedBytes() {
         return behaviour instanceof Leader leading && fault == null
                 ? leading.uncommittedBytes()
@@ -391,18 +389,15 @@ public final class RaftCore {
     }
 
     /**
-     * Whether this replica has stopped since a majority has other entries than it has applied, or
-     * has made something else of them: what it answers may be wrong.
+     * Returns whether the replica halted because its log or state differs from the majority's, so that its query results may be wrong.
      */
     public boolean isDistrusted() {
         return states.isDistrusted();
     }
 
     /**
-     * The timestamp that an entry of this leader would get now, which is ahead of its clock where
-     * the log is; the clock's time for whoever doesn't lead.
-     *
-     * @param nowNanos on the clock of {@link #step}
+     * Returns the timestamp that a new entry would get, which may be ahead of the clock; {@code wallMillis} unless this replica leads.
+     * @param nowNanos the time on the clock of {@link #step}
      */
     public long timestampMillis(long nowNanos, long wallMillis) {
         return behaviour instanceof Leader leading && fault == null
@@ -410,32 +405,41 @@ public final class RaftCore {
                 : wallMillis;
     }
 
-    /** The bytes that were committed since the start and not answered by the state machine. */
+    /**
+     * Returns the size of the entries committed since startup and not yet applied.
+     */
     public long unappliedBytes() {
         return commits.unappliedBytes();
     }
 
-    /** The last index that the newest durable snapshot holds; 0 without one. */
+    /**
+     * Returns the last index of the latest durable snapshot, or 0.
+     */
     public long snapshotIndex() {
         return snapshots.newestIndex();
     }
 
-    /** The term of an entry of the log, or of the position before its first; -1 elsewhere. */
+    /**
+     * Returns the term at an index of the log or at its base, otherwise -1.
+     */
     public long termAt(long index) {
         return log.termAt(index);
     }
 
-    /** The log holds entries from this index on. */
+    /**
+     * Returns the first index that has not been compacted.
+     */
     public long firstIndex() {
         return log.base().index() + 1;
     }
 
-    /** The configuration in force, committed or not. Only asked for once the group is founded. */
+    /**
+     * Returns the current membership, committed or not. Requires a bootstrap record.
+     */
     Membership membership() {
         return configurations.current().membership();
     }
 
-    // ---- what roles share ----
 
     long now() {
         return nowNanos;
@@ -449,7 +453,9 @@ public final class RaftCore {
         return behaviour;
     }
 
-    /** Whether it gives nobody a vote now, except where its leader asks for it. */
+    /**
+     * Returns whether votes are refused now, except in a campaign that the leader requested.
+     */
     boolean refusesVotes() {
         return leader.isHeard() || promises.hold();
     }
@@ -468,7 +474,6 @@ public final class RaftCore {
         outbox.hardStateChanged();
     }
 
-    /** Follows in a term, the current one or a later one, with no leader known yet. */
     void becomeFollower(long term) {
         if (term > hardState.term()) {
             setHardState(hardState.withTerm(term));
@@ -484,20 +489,15 @@ public final class RaftCore {
         next.onEnter();
     }
 
-    /** Drops a conflicting suffix. */
+    /**
+     * Truncates a conflicting suffix. Halts and returns false if part of it is committed.
+     */
     void truncateFrom(long index) {
         if (index <= commits.committed()) {
             halt(
                     new Fault(
                             Fault.Code.BUG,
-                            self
-                                    + " was told to drop its entries from "
-                                    + index
-                                    + " on, of which "
-                                    + commits.committed()
-                                    + " are committed. Two leaders disagree on committed entries,"
-                                    + " so some member has lost what it had acknowledged. Nothing"
-                                    + " was dropped; compare the members' logs before going on."));
+                            self + " was asked to truncate its log from index " + index + ", but its commit index is " + commits.committed() + ". Two leaders disagree on committed entries, so a member" + " has lost acknowledged data. Nothing was truncated; " + "compare the members' logs before continuing."));
             return;
         }
         disk.truncatedFrom(index);
@@ -505,7 +505,9 @@ public final class RaftCore {
         repair.truncatedFrom(index);
     }
 
-    /** An installed snapshot takes the place of the log, or of its beginning. */
+    /**
+     * Replaces the log, or a prefix of it, with an installed snapshot.
+     */
     void logRestartsAt(LogPosition position, long timestampMillis) {
         if (log.holds(position)) {
             repair.forgetUpTo(position.index());
@@ -516,7 +518,9 @@ public final class RaftCore {
         log.restartAt(position, timestampMillis);
     }
 
-    /** The disk can't give back what it was given. */
+    /**
+     * Handles a load that failed because the entry is corrupt.
+     */
     private void damaged(LogPosition at, Fault why) {
         commits.loaded(at.index(), List.of());
         behaviour.onLoaded(at.index(), List.of());
@@ -525,7 +529,7 @@ public final class RaftCore {
             repair.found(at.index(), why);
             behaviour.onDamaged();
             if (at.index() <= commits.handed()) {
-                snapshots.on(new SnapshotEvent.Crowded()); // the own state can stand for it, too
+                snapshots.on(new SnapshotEvent.Crowded()); // a local snapshot can replace the entry
             }
         }
     }
@@ -543,9 +547,7 @@ public final class RaftCore {
     }
 
     /**
-     * Committed and durable entries need not be in memory: who still wants them loads them. What
-     * nobody is known to want goes at once, or the garbage collector would carry it along. The
-     * state machine wants all that is committed, so what waits for it stays a little longer.
+     * Evicts committed, durable entries, which can be loaded again. Entries that nothing needs go immediately, so the garbage collector does not copy them. Entries waiting for the state machine have a higher limit.
      */
     void evict() {
         long durable = disk.durableIndex();
@@ -555,12 +557,16 @@ public final class RaftCore {
         log.evict(Math.min(durable, behaviour.heldByAll(commits.applied())), 0);
     }
 
-    /** The bytes of the log's entries that are in memory. */
+    /**
+     * Returns the size of the cached entries.
+     */
     public long cachedBytes() {
         return log.cacheBytes();
     }
 
-    /** Forgets all that need not be in memory, whatever it may have by its options. */
+    /**
+     * Releases all memory that is not required, regardless of the configured cache size.
+     */
     public void freeMemory() {
         outbox.shrink();
         log.evictAll(Math.min(disk.durableIndex(), commits.committed()));
@@ -582,9 +588,9 @@ public final class RaftCore {
                 behaviour.onFoundingState(from, state);
             }
         } else if (!founding.isComplete()) {
-            return; // who isn't sure of the founding promises nothing
+            return; // no votes or acknowledgements until bootstrap is complete
         } else if (namesake.isSuspect(from, message)) {
-            return; // the positions of another group's entries mean nothing here
+            return; // another group's log positions are meaningless here
         } else if (message instanceof FetchSnapshot request) {
             snapshots.onFetch(from, request);
         } else if (message instanceof SnapshotChunk chunk) {
@@ -600,7 +606,7 @@ public final class RaftCore {
         } else if (message.term() < hardState.term()) {
             StaleTerm.answer(this, from, message);
         } else {
-            // A granted pre-vote names a term that nobody is in yet.
+            // A granted pre-vote carries a term that has not started yet.
             if (message.term() > hardState.term()
                     && !(message instanceof PreVoteReply reply && reply.granted())) {
                 becomeFollower(message.term());

@@ -7,20 +7,21 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A leader's reads that wait for a quorum to confirm it (§6.4). All that came between two drains
- * share one round; a round is confirmed by answers to heartbeats that left after its reads came,
- * never by earlier ones. Rounds are the leader's own count and die with its leadership, and so does
- * every index that was read under it.
+ * The reads that wait for a quorum to confirm the leader (§6.4). Reads that arrive between two drains share a round, which only responses to later heartbeats can confirm. Rounds and read indexes are valid for one leadership only.
  */
 final class ReadQueue {
-    /** Beyond so many, questions are refused: a leader that can't commit must not pile them up. */
+    /**
+     * Reads beyond this limit are refused, so a leader that cannot commit does not accumulate them.
+     */
     static final int MOST_WAITING = 10_000;
 
     private final ArrayDeque<Sealed> sealed = new ArrayDeque<>(1);
     private List<Ticket> fresh = new ArrayList<>();
     private long round;
 
-    /** A round's reads, and the commit index when its heartbeats left. */
+    /**
+     * The reads of one round, and the commit index when its heartbeats were sent.
+     */
     record Sealed(long round, long index, List<Ticket> reads) {}
 
     void add(Ticket read) {
@@ -35,13 +36,12 @@ final class ReadQueue {
         return !fresh.isEmpty();
     }
 
-    /** The newest round: heartbeats that leave now confirm it. */
     long round() {
         return round;
     }
 
     /**
-     * Puts all fresh reads into a new round, to be confirmed by heartbeats that leave from now on.
+     * Assigns all new reads to a new round.
      */
     void seal(long commitIndex) {
         round++;
@@ -49,12 +49,13 @@ final class ReadQueue {
         fresh = new ArrayList<>();
     }
 
-    /** Begins a round, so that answers to it tell that their heartbeats left from now on. */
     void nextRound() {
         round++;
     }
 
-    /** Takes out every round that a quorum has confirmed. */
+    /**
+     * Removes the confirmed rounds and passes them to the reader.
+     */
     void confirmed(long upToRound, Consumer<Sealed> reader) {
         while (!sealed.isEmpty() && sealed.peekFirst().round() <= upToRound) {
             reader.accept(sealed.removeFirst());
@@ -69,7 +70,9 @@ final class ReadQueue {
         return !sealed.isEmpty();
     }
 
-    /** Takes out everything, confirmed or not. */
+    /**
+     * Removes and returns all reads.
+     */
     List<Ticket> abandon() {
         List<Ticket> all = new ArrayList<>();
         for (Sealed waiting : sealed) {

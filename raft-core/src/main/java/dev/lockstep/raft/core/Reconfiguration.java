@@ -13,15 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's changes of the membership (chapter 4), one at a time. A change of more than one voter
- * goes through a joint configuration (§4.3), which is left as soon as it is committed, by this
- * leader or the next. A change of one voter at most goes directly: any majority of the voters
- * before and any of those after share a server then.
+ * Runs a leader's membership changes (chapter 4), one at a time. A change of several voters goes through a joint configuration (§4.3), which this leader or the next leaves once it is committed. A change of at most one voter is made directly, because the old and new majorities then overlap.
  *
- * <p>That is safe only because no change begins before an entry of the leader's own term is
- * committed (the error of §4.1, found in 2015). Two leaders that each change one voter of the same
- * configuration may reach majorities that share nobody; but the later one, whose own entry a
- * majority of that configuration holds, leaves the earlier one none that would elect it again.
+ * <p>Direct changes are safe only because none starts before the leader has committed an entry of its own term (the 2015 correction to §4.1). Two leaders that each change one voter of the same configuration could have disjoint majorities. Once a majority of that configuration has the later leader's entry, the earlier leader cannot be elected again.
  */
 final class Reconfiguration {
     private final RaftCore core;
@@ -32,7 +26,9 @@ final class Reconfiguration {
     private boolean asked;
     private long askedId;
 
-    /** Since when the configuration that leaves this leader out is committed. */
+    /**
+     * When the configuration that removes this leader's vote was found committed.
+     */
     private long retiringNanos = RaftCore.NO_DEADLINE;
 
     Reconfiguration(RaftCore core, Leader leader, Followers followers) {
@@ -41,14 +37,16 @@ final class Reconfiguration {
         this.followers = followers;
     }
 
-    /** Begins what a client asks for, or says why not. */
+    /**
+     * Starts or refuses a requested change.
+     */
     void change(long id, MembershipChange change) {
         String busy = busy();
         if (busy != null) {
             core.outbox.add(new Effect.ChangeRefused(id, busy, true));
             return;
         }
-        tellWhoAsked(); // the former change may have committed since the last drain
+        tellWhoAsked(); // the previous change may have committed since the last drain
         Configurations.At current = core.configurations.current();
         ChangePlan plan =
                 new ChangePlan(
@@ -65,12 +63,7 @@ final class Reconfiguration {
     private @Nullable String begin(long id, MembershipChange change, ChangePlan plan) {
         Configurations.At current = core.configurations.current();
         if (change.expected() != MembershipChange.ANY && change.expected() != current.index()) {
-            return "the configuration in force is that of index "
-                    + current.index()
-                    + ", not of "
-                    + change.expected()
-                    + ": "
-                    + current.membership();
+            return "the current configuration has index " + current.index() + ", not the expected " + change.expected() + ": " + current.membership();
         }
         String refusal = plan.refusal(change.steps());
         if (refusal == null) {
@@ -85,10 +78,7 @@ final class Reconfiguration {
     }
 
     /**
-     * Who lives on a node and isn't a member. One that was removed while it was away takes itself
-     * for a member still and doesn't say that it is there, and who was heard long ago may be gone
-     * with its directory; so where nobody was heard lately, whoever is there is asked, for the next
-     * try.
+     * Returns the non-member recently heard from on the node. If there is none, queries the node so that a retry can succeed: a replica removed while it was down does not announce itself, and an old announcement may be from a directory that no longer exists.
      */
     private @Nullable ReplicaId outsider(NodeId node, Membership membership) {
         long since = core.now() - core.options.electionTimeout().toNanos();
@@ -99,21 +89,25 @@ final class Reconfiguration {
         return heard;
     }
 
-    /** Why nothing may be changed now; null when it may. */
+    /**
+     * Returns why no change may start now, or null.
+     */
     private @Nullable String busy() {
         Configurations.At current = core.configurations.current();
         if (leader.isHandingOver()) {
-            return "leadership is being handed over; ask the next leader";
+            return "leadership is being transferred; ask the next leader";
         }
         if (current.membership().isJoint() || current.index() > core.commits.committed()) {
             return "another change is under way, at index " + current.index();
         }
         return leader.hasCommittedInItsTerm()
                 ? null
-                : "this leader hasn't committed an entry of its own term yet; try again in a moment";
+                : "this leader has not committed an entry of its own term yet; try " + "again in a moment";
     }
 
-    /** A change after which nothing could be committed must not begin. */
+    /**
+     * Refuses a change after which the group could not commit.
+     */
     private @Nullable String quorumMissing(Membership target) {
         long limit = core.options.electionTimeout().toNanos();
         long heard =
@@ -127,9 +121,7 @@ final class Reconfiguration {
                         });
         return core.now() - heard < limit
                 ? null
-                : "too few of the voters that would be left, "
-                        + target.voters()
-                        + ", were heard within the election timeout to commit anything";
+                : "too few of the remaining voters " + target.voters() + " responded within the election timeout to form a quorum";
     }
 
     private void enter(Membership from, Membership to) {
@@ -160,9 +152,11 @@ final class Reconfiguration {
         followers.follow();
     }
 
-    // ---- as time goes on ----
+    // ---- automatic steps ----
 
-    /** Called once per heartbeat: who joins and has caught up becomes a voter. */
+    /**
+     * Promotes joining learners that have caught up. Called once per heartbeat.
+     */
     void onHeartbeat() {
         followCatchUps();
         if (busy() != null) {
@@ -212,9 +206,7 @@ final class Reconfiguration {
     }
 
     /**
-     * Does what the committed configuration asks for: leaves a joint one, tells who asked for the
-     * change, and lets a leader go that is no voter any more.
-     *
+     * Acts on a committed configuration: leaves a joint one, completes the request, and retires a leader that is no longer a voter.
      * @return whether this leader has stepped down
      */
     boolean advance() {
@@ -241,7 +233,9 @@ final class Reconfiguration {
         }
     }
 
-    /** Whether no change is under way or wanted, and nobody joins. */
+    /**
+     * Returns whether no change is pending and no learner awaits promotion.
+     */
     boolean isIdle() {
         return !asked && busy() == null && core.membership().joining().isEmpty();
     }
@@ -251,8 +245,7 @@ final class Reconfiguration {
     }
 
     /**
-     * A leader that isn't a voter any more takes nothing new, commits what it has taken, and tells
-     * the freshest voter to campaign (§4.2.2). It needn't see that one win: it is of no use here.
+     * A leader that is no longer a voter refuses new work, commits its remaining entries and asks the most up-to-date voter to campaign (§4.2.2). It steps down without waiting for the result.
      */
     private boolean retire() {
         if (!isRetiring()) {

@@ -19,17 +19,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The entries of this log that its own disk has damaged, while their positions are known
- * (protocol-aware recovery, Alagappan et al., FAST'18).
+ * Repairs {@link CorruptEntries} with copies from peers, and serves such copies (protocol-aware recovery, Alagappan et al., FAST'18). Any entry with the same index and term is identical, committed or not.
  *
- * <p>A replica with such entries still votes, since that takes positions only. It doesn't campaign,
- * and acknowledges, commits and applies only what is before the first of them. It asks its peers
- * for copies: whoever holds an entry of that index and term, committed or not, holds the same one.
- * It never drops them itself; a leader of a later term may, as any entry that is in conflict.
- *
- * <p>A snapshot that the log begins behind is damaged in the same way as the entries that it stood
- * for: the first of them is in the list for all. No copy makes that good, but another snapshot that
- * this log, or the leader's, leads on from.
+ * <p>A lost snapshot cannot be repaired with copies. It needs another snapshot from which this log or the leader's continues.
  */
 final class Repair {
     private static final int MOST_ASKED = 16;
@@ -39,31 +31,43 @@ final class Repair {
 
     private final RaftCore core;
 
-    /** The indexes for which no copy has come. There may be very many. */
+    /**
+     * The indexes for which no copy has arrived. There may be very many.
+     */
     private final TreeSet<Long> missing = new TreeSet<>();
 
     /**
-     * By index, the number of the copy that came for it and isn't durable yet; a round's at most.
+     * The sequence numbers of copies that are not durable yet, by index; about one round's worth.
      */
     private final TreeMap<Long, Long> copied = new TreeMap<>();
 
-    /** What came, to be given to the disk. */
+    /**
+     * The copies not yet submitted to storage.
+     */
     private final List<Entry> copies = new ArrayList<>();
 
-    /** Counts the copies that came. */
+    /**
+     * The sequence number of the last copy received.
+     */
     private long came;
 
-    /** The last copy that the disk was given. */
+    /**
+     * The sequence number of the last copy submitted to storage.
+     */
     private long handed;
 
     private @Nullable Fault fault;
     private long nextNanos;
     private int round;
 
-    /** How many copies of this round haven't come. */
+    /**
+     * The number of copies outstanding in this round.
+     */
     private int awaited;
 
-    /** What others wait for, which is being read from this disk. */
+    /**
+     * The requests of peers that wait for a load from disk.
+     */
     private final List<Wanted> wanted = new ArrayList<>();
 
     private record Wanted(ReplicaId by, long index) {}
@@ -86,23 +90,31 @@ final class Repair {
         return !missing.isEmpty() || !copied.isEmpty();
     }
 
-    /** The last index before the first damaged entry. */
+    /**
+     * Returns the last index before the first corrupt entry, or {@link Long#MAX_VALUE}.
+     */
     long soundUpTo() {
         long first = missing.isEmpty() ? Long.MAX_VALUE : missing.first() - 1;
         return copied.isEmpty() ? first : Math.min(first, copied.firstKey() - 1);
     }
 
-    /** Whether the state is lost that the log begins behind. */
+    /**
+     * Returns whether the snapshot that precedes the log is lost.
+     */
     boolean lacksState() {
         return !missing.isEmpty() && missing.first() <= core.log.base().index();
     }
 
-    /** What is damaged, and what it means; null when nothing is. */
+    /**
+     * Returns a description of the corruption, or null if there is none.
+     */
     @Nullable Fault fault() {
         return fault;
     }
 
-    /** Another entry that the log holds turns out to be damaged. */
+    /**
+     * Schedules the repair of an entry that was found to be corrupt.
+     */
     void found(long index, Fault why) {
         if (!copied.containsKey(index) && missing.add(index)) {
             fault = fault == null ? why : fault;
@@ -117,7 +129,9 @@ final class Repair {
         endIfDone();
     }
 
-    /** A snapshot stands for what was before. */
+    /**
+     * Discards the corrupt entries that a snapshot now covers.
+     */
     void forgetUpTo(long index) {
         missing.headSet(index, true).clear();
         copied.headMap(index, true).clear();
@@ -131,23 +145,25 @@ final class Repair {
         }
     }
 
-    // ---- asking ----
+    // ---- requesting copies ----
 
     long deadlineNanos() {
         return missing.isEmpty() ? RaftCore.NO_DEADLINE : nextNanos;
     }
 
-    /** Asks one of the others, each time another one, and now and then the own disk again. */
+    /**
+     * Requests copies from the peers in rotation, and occasionally retries the local read.
+     */
     void ask() {
         nextNanos = core.now() + core.options.heartbeatInterval().toNanos();
         if (lacksState()
                 || core.leader() == null
                         && round % ROUNDS_TO_READ_AGAIN == ROUNDS_TO_READ_AGAIN - 1) {
-            askForState(); // a leader offers it where others have cut the entry away
+            askForState(); // without a leader, no snapshot is offered for compacted entries
         }
         List<NodeId> others = List.copyOf(others());
         if (copied.size() >= MOST_ASKED) {
-            return; // the disk is slow, or has no room, and memory isn't the place for a log
+            return; // the disk is slow or full; do not accumulate copies in memory
         }
         awaited = 0;
         round++;
@@ -162,12 +178,14 @@ final class Repair {
                         new FetchEntry(core.log.positionAt(index)));
             }
             if (round % ROUNDS_TO_READ_AGAIN == 0) {
-                core.outbox.add(new Effect.Load(index, 1)); // a read may fail for once only
+                core.outbox.add(new Effect.Load(index, 1)); // the read error may be transient
             }
         }
     }
 
-    /** Of the leader, or of anybody while there is none: it may take this replica to elect one. */
+    /**
+     * Requests a snapshot from the leader, or from any full member: an election may need this replica.
+     */
     private void askForState() {
         List<ReplicaId> holders = new ArrayList<>(core.membership().replicas());
         holders.removeIf(member -> member.equals(core.self) || member.isWitness());
@@ -187,7 +205,7 @@ final class Repair {
         }
         ReplicaId leader = core.leader();
         if (leader != null) {
-            nodes.add(leader.node()); // the configuration may be what is damaged
+            nodes.add(leader.node()); // the corrupt entry may be the configuration
         }
         nodes.remove(core.self.node());
         return nodes;
@@ -214,9 +232,10 @@ final class Repair {
         core.log.repaired(entry);
     }
 
-    // ---- the disk ----
 
-    /** The copies that the disk hasn't been given yet. */
+    /**
+     * Returns the copies not yet submitted to storage, and marks them as submitted.
+     */
     List<Entry> takeCopies() {
         if (copies.isEmpty()) {
             return List.of();
@@ -231,7 +250,9 @@ final class Repair {
         return handed;
     }
 
-    /** The disk took none of the copies that aren't durable yet: others are asked for. */
+    /**
+     * Marks the entries as missing again after storage rejected their copies.
+     */
     void copiesRefused() {
         copies.clear();
         missing.addAll(copied.keySet());
@@ -239,25 +260,24 @@ final class Repair {
     }
 
     /**
-     * The copies up to that number are durable.
-     *
-     * @return whether that made good anything
+     * Records that the copies up to a sequence number are durable.
+     * @return whether an entry was repaired
      */
     boolean durable(long count) {
         boolean any = copied.values().removeIf(copy -> copy <= count);
         if (any && copied.isEmpty() && awaited <= 0) {
-            nextNanos = core.now(); // all that was asked for is there, so the next may come
+            nextNanos = core.now(); // this round is complete, so start the next
         }
         endIfDone();
         return any;
     }
 
-    // ---- being asked ----
+    // ---- serving copies ----
 
     void onFetch(ReplicaId from, FetchEntry request) {
         long index = request.position().index();
         if (index <= core.log.base().index()) {
-            core.behaviour().onTooOld(from); // only a snapshot holds it
+            core.behaviour().onTooOld(from); // only a snapshot covers it
         } else if (!core.log.holds(request.position())
                 || missing.contains(index)
                 || copied.containsKey(index)) {
@@ -270,7 +290,9 @@ final class Repair {
         }
     }
 
-    /** As that kind of replica holds it: a witness has no payload, and has none to give. */
+    /**
+     * A witness neither receives nor supplies payloads.
+     */
     private void sendCopy(ReplicaId to, Entry entry) {
         if (to.isWitness()) {
             core.outbox.send(to, new EntryCopy(entry.forWitness()));
@@ -280,8 +302,9 @@ final class Repair {
     }
 
     /**
-     * @param entries what was read from there on; none when that failed
-     * @return whether that made good anything
+     * Handles entries loaded from disk.
+     * @param entries the entries, or none if the load failed
+     * @return whether an entry thought to be corrupt was readable
      */
     boolean onLoaded(long from, List<Entry> entries) {
         for (Iterator<Wanted> each = wanted.iterator(); each.hasNext(); ) {
@@ -293,7 +316,7 @@ final class Repair {
                 }
             }
         }
-        // Whole, as its checksum says: the disk has failed to read it, and has it.
+        // The checksum matched, so the earlier read error was transient.
         boolean isThere = !entries.isEmpty() && missing.remove(from);
         endIfDone();
         return isThere;

@@ -7,8 +7,7 @@ import dev.lockstep.raft.model.LogPosition;
 import java.util.List;
 
 /**
- * Brings a leader's log to its followers (§5.3): from memory, from the disk, or, where the log
- * begins behind what somebody needs next, by a snapshot.
+ * Sends the leader's log to its followers (§3.5) from the cache or from disk, and offers a snapshot if the next entry has been compacted.
  */
 final class Replicator {
     private final RaftCore core;
@@ -21,7 +20,9 @@ final class Replicator {
         this.witnesses = witnesses;
     }
 
-    /** Sends all that the follower lacks, as far as its window takes it. */
+    /**
+     * Sends the entries that the follower lacks, as far as its window allows.
+     */
     void replicateTo(Progress follower) {
         if (follower.next() <= core.log.base().index()) {
             core.snapshots.offer(follower, followers);
@@ -53,18 +54,22 @@ final class Replicator {
         follower.sent(entries, core.now());
     }
 
-    /** Entries are back from the disk: who waits for them gets them. */
+    /**
+     * Sends loaded entries to the followers that wait for them.
+     */
     void loaded(long from, List<Entry> entries) {
         for (Progress follower : followers) {
             long end = witnesses.end(follower);
-            // When none are left, they are asked for again.
+            // If the list is empty, the entries are requested again.
             if (follower.loaded(from) && !entries.isEmpty() && from <= end) {
                 sendEntries(follower, firstOf(entries, end));
             }
         }
     }
 
-    /** What was read for the state machine may be more than one message takes. */
+    /**
+     * A page loaded for the state machine may exceed the size of one message.
+     */
     private List<Entry> firstOf(List<Entry> entries, long last) {
         int end = 1;
         long bytes = entries.get(0).weightBytes();

@@ -13,18 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A leader's sleep. When nobody has used the group for a while, and everybody holds and has
- * committed all of the log, the leader asks all members in place of a heartbeat whether they agree.
- * Once all of them have answered that they sleep, it sends nothing more and misses nobody.
+ * The leader's side of quiescence. When the group has been idle for a while and all members have the whole committed log, the leader sends {@link RequestSleep} instead of a heartbeat. Once all agree, it stops sending heartbeats and checking its quorum.
  *
- * <p>Nothing that is safe rests on who sleeps. A replica that sleeps has its term, vote and log as
- * any other; it only waits for no time. A leader that sleeps confirms no read but by a round of
- * heartbeats, as ever, and its lease ends as promised. What wakes one wakes all: a leader that
- * wakes sends heartbeats at once, a follower that wakes says so to its leader, and if nobody leads,
- * it campaigns in the end, which wakes the others.
+ * <p>Safety does not depend on quiescence, which only stops timers. Reads still need a round of heartbeats, and leases expire as usual. One replica that wakes up wakes the rest: a leader sends heartbeats, and a follower notifies its leader or eventually campaigns.
  *
- * <p>A minority whose hosts aren't connected is left out: one dead host must not keep thousands of
- * groups awake. When such a host is there again, the leaders that sleep without it wake.
+ * <p>A disconnected minority is left out, so one dead host does not keep thousands of groups active. The leader wakes when such a host reconnects.
  */
 final class Slumber {
     private final RaftCore core;
@@ -32,19 +25,25 @@ final class Slumber {
     private final Followers followers;
     private long usedNanos = Long.MIN_VALUE;
 
-    /** Counts the questions, and what has made the answers to the last one worthless. */
+    /**
+     * Identifies the current request. Also incremented to invalidate its responses.
+     */
     private long attempt;
 
     private boolean asking;
     private long askedNanos;
     private boolean asleep;
 
-    /** Whether it has slept, and not everybody was heard since. */
+    /**
+     * Whether some follower has not responded since quiescence ended.
+     */
     private boolean waking;
 
     private long wokenNanos;
 
-    /** What needs to know who is there, asked for while nobody was heard. */
+    /**
+     * The requests that wait until the leader knows which followers are alive.
+     */
     private List<Event> postponed = List.of();
 
     Slumber(RaftCore core, Leader leader, Followers followers) {
@@ -58,12 +57,16 @@ final class Slumber {
         return asleep;
     }
 
-    /** Whether it waits for answers, and no heartbeat may leave before the question is given up. */
+    /**
+     * Returns whether a request is outstanding, during which no heartbeat may be sent.
+     */
     boolean isAsking() {
         return asking;
     }
 
-    /** Whether an event is a use of the group, rather than a part of its quiet. */
+    /**
+     * Returns whether an event is activity that ends quiescence.
+     */
     static boolean isUse(Event event) {
         if (event instanceof Event.Received received) {
             Message message = received.message();
@@ -80,7 +83,9 @@ final class Slumber {
                 || event instanceof Event.Damaged;
     }
 
-    /** Whether an event is what a client asks for, rather than a replica that isn't sure. */
+    /**
+     * Returns whether an event is a client request, local or forwarded.
+     */
     static boolean isOfClient(Event event) {
         if (event instanceof Event.Received received) {
             return received.message() instanceof ForwardProposal
@@ -93,11 +98,8 @@ final class Slumber {
     }
 
     /**
-     * Somebody needs the leader awake: for a while after a client; after anything else only until
-     * all have been heard. Else one host that is late for a moment would keep thousands of groups
-     * awake, which makes it later.
-     *
-     * @return whether it has slept
+     * Keeps the leader active: for the full idle period after a client request, otherwise for one election timeout. A briefly slow host would otherwise keep thousands of groups active, which would slow it further.
+     * @return whether the leader was quiescent
      */
     boolean used(boolean byClient) {
         long quietNanos = core.options.sleepAfter().toNanos();
@@ -120,13 +122,15 @@ final class Slumber {
         return slept;
     }
 
-    /** Called in place of each round of heartbeats: whether none is to leave. */
+    /**
+     * Tries to quiesce before a round of heartbeats, and returns whether to skip that round.
+     */
     boolean takesTheirPlace() {
         if (asking) {
             if (core.now() - askedNanos < core.options.electionTimeout().toNanos() / 2) {
                 return true;
             }
-            used(false); // somebody doesn't answer: heartbeats wake those who did
+            used(false); // timed out; heartbeats wake the followers that agreed
             return false;
         }
         long quietNanos = core.options.sleepAfter().toNanos();
@@ -137,8 +141,8 @@ final class Slumber {
         asking = true;
         askedNanos = core.now();
         for (Progress follower : followers) {
-            // Who is left out may lack entries, and would take the question for a proof that it had
-            // them; it may be there again before this host hears of that.
+            // A follower that is left out may lack entries, and may reconnect before this host
+            // notices. It would read the request as proof that it had lost acknowledged entries.
             if (follower.match() == core.log.lastIndex()) {
                 core.outbox.send(
                         follower.replica, new RequestSleep(core.term(), core.log.last(), attempt));
@@ -148,7 +152,9 @@ final class Slumber {
         return true;
     }
 
-    /** Whether nothing at all is left to do here, nor, as far as is known, elsewhere. */
+    /**
+     * Returns whether neither this replica nor, as far as is known, a follower has pending work.
+     */
     private boolean isSettled() {
         long last = core.log.lastIndex();
         return core.commits.applied() == last
@@ -170,7 +176,7 @@ final class Slumber {
 
     private void sleepIfAllDo() {
         if (!leader.reachesQuorum(core::isReachable)) {
-            return; // it has just been cut off, and nothing would tell it later
+            return; // the quorum was just lost, and no later event would wake the leader
         }
         for (Progress follower : followers) {
             if (!follower.sleepsIn(attempt) && !followers.isGone(follower)) {
@@ -183,7 +189,9 @@ final class Slumber {
 
     // ---- waking ----
 
-    /** Whether it sleeps, or is about to, without having asked those of that host. */
+    /**
+     * Returns whether the leader is quiescent, or about to be, without this host's agreement.
+     */
     boolean leavesOut(NodeId host) {
         if (asking || asleep) {
             for (Progress follower : followers) {
@@ -196,9 +204,8 @@ final class Slumber {
     }
 
     /**
-     * Puts off what needs to know who is there, where nobody was heard for the sake of sleep.
-     *
-     * @return whether it did
+     * Postpones a request that depends on follower liveness, if quiescence has only just ended.
+     * @return whether it was postponed
      */
     boolean postpones(Event event) {
         if (!isWaking()) {
@@ -219,7 +226,9 @@ final class Slumber {
         return waking;
     }
 
-    /** Takes out what was put off, once it needs to wait no longer. */
+    /**
+     * Removes and returns the postponed requests once they need not wait any longer.
+     */
     List<Event> takePostponed(boolean anyway) {
         if (postponed.isEmpty() || (isWaking() && !anyway)) {
             return List.of();

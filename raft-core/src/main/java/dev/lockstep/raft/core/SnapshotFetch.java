@@ -11,43 +11,58 @@ import dev.lockstep.raft.model.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The receiving side of a transfer. One question is out at a time, and the next is asked when the
- * answer is on disk, so nobody is sent more than it can take. What is lost is asked for again when
- * the leader repeats its offer. After a break it goes on behind what it has, at whoever holds the
- * same file; another file starts afresh.
+ * Downloads a snapshot. One request is outstanding at a time and the next is sent once the chunk is stored, which provides flow control. Lost requests are retried when the leader repeats its offer. An interrupted download resumes from any replica with the same file; a different file starts from the beginning.
  */
 final class SnapshotFetch {
-    /** Less than a source keeps the file for who fetches it. */
+    /**
+     * The maximum wait, in election timeouts. Shorter than the time for which a source pins the file.
+     */
     private static final int MOST_TIMEOUTS = 8;
 
     private final RaftCore core;
 
-    /** Who was asked last; null while nobody is. */
+    /**
+     * The replica last asked, or null if no request is outstanding.
+     */
     private @Nullable ReplicaId source;
 
-    /** Who offered a snapshot last. */
+    /**
+     * The replica that last offered a snapshot.
+     */
     private @Nullable ReplicaId leader;
 
     private long askedNanos;
 
-    /** How often in a row no answer came. */
+    /**
+     * The number of consecutive requests without a response.
+     */
     private int unanswered;
 
-    /** Twice what the last answer took: one that is on its way needn't be sent again. */
+    /**
+     * Twice the last response time, so that a slow chunk is not requested again.
+     */
     private long slowNanos;
 
-    /** The file of which a part is here; null while there is none. */
+    /**
+     * The partly downloaded file, or null.
+     */
     private @Nullable SnapshotId id;
 
-    /** How much of it is here. */
+    /**
+     * The number of bytes stored.
+     */
     private long offset;
 
     private long atLeast;
 
-    /** Where the last file that was damaged stands; 0 when none was. */
+    /**
+     * The index of the last snapshot that arrived corrupt, or 0.
+     */
     private long damagedIndex;
 
-    /** No snapshot before is asked for, since nobody seems to have a whole one. */
+    /**
+     * The lowest index to request, because no older snapshot seems to be intact.
+     */
     private long wholeFrom;
 
     private boolean storing;
@@ -56,7 +71,9 @@ final class SnapshotFetch {
         this.core = core;
     }
 
-    /** Whether nothing comes, nor is waited for; who never answered isn't. */
+    /**
+     * Returns whether no chunk is being stored and any request has timed out.
+     */
     boolean isIdle() {
         return !storing && (source == null || core.now() - askedNanos >= patienceNanos());
     }
@@ -69,17 +86,17 @@ final class SnapshotFetch {
         slowNanos = Math.min(nanos, MOST_TIMEOUTS * core.options.electionTimeout().toNanos());
     }
 
-    /** The leader repeats this as long as it needs to. */
+    /**
+     * Handles an offer, which the leader repeats as long as necessary.
+     */
     void onOffer(ReplicaId leader, InstallSnapshot offer) {
         want(leader, offer.source(), offer.base());
     }
 
     /**
-     * To be repeated until there is one.
-     *
-     * @param offering the leader, which is asked in turns with who was named
-     * @param base where the leader's log begins: a snapshot below leads nowhere, nor does one below
-     *     the own log's base
+     * Starts or retries a download. The caller repeats this until a snapshot arrives.
+     * @param offering the leader, which is asked alternately with the named source
+     * @param base the base of the leader's log; a snapshot before it or the local base is useless
      */
     void want(ReplicaId offering, ReplicaId named, long base) {
         leader = offering;
@@ -94,7 +111,7 @@ final class SnapshotFetch {
         if (id != null && id.position().index() < atLeast) {
             forget();
         }
-        // Whoever the leader names may be gone; the leader itself has what it needs to go on.
+        // The named source may be down; the leader always has a usable snapshot.
         ask(unanswered % 2 == 0 ? named : offering);
     }
 
@@ -106,7 +123,7 @@ final class SnapshotFetch {
 
     void onChunk(ReplicaId from, SnapshotChunk chunk) {
         if (storing || !core.disk.termIsDurable()) {
-            return; // no snapshot is stored here that is of a later term than this disk knows
+            return; // a stored snapshot must not have a later term than the durable one
         }
         SnapshotId theirs = chunk.id();
         if (theirs == null) {
@@ -120,7 +137,7 @@ final class SnapshotFetch {
         if (id == null && source != null && chunk.offset() == 0 && useful) {
             id = theirs;
         }
-        // Whoever sends it: the one that was asked before may be slow, and is not to be in vain.
+        // Accept the chunk from any sender: the previous source may just be slow.
         if (theirs.equals(id) && chunk.offset() == offset) {
             if (unanswered == 0) {
                 expect(2 * (core.now() - askedNanos));
@@ -135,10 +152,10 @@ final class SnapshotFetch {
     }
 
     private void nothingThere() {
-        if (unanswered != 1) { // else it is the other's word, of whom the rest may still come
+        if (unanswered != 1) { // otherwise the first source may still deliver the rest
             forget();
         }
-        unanswered++; // so that the next question goes to the other of leader and named source
+        unanswered++; // alternates between the leader and the named source
         source = null;
     }
 
@@ -154,7 +171,9 @@ final class SnapshotFetch {
         }
     }
 
-    /** The log may have come another way, and what is here of the file takes room. */
+    /**
+     * Deletes a partial download if the log has caught up by other means.
+     */
     void giveUpIfNotNeeded() {
         if (id != null && !storing && !core.snapshots.isNeeded(id.position())) {
             forget();
@@ -162,7 +181,9 @@ final class SnapshotFetch {
         }
     }
 
-    /** All of it is here, or it is of no use. */
+    /**
+     * Ends a download that is complete or unusable.
+     */
     void onEnd(SnapshotId ended) {
         storing = false;
         source = null;
@@ -173,8 +194,7 @@ final class SnapshotFetch {
     }
 
     /**
-     * It may have rotted where it came from, which nobody there notices. So the leader is asked for
-     * its own; and if that is damaged too, for a newer one, which it takes then.
+     * Handles a corrupt file. The source may not know that its copy is corrupt, so the leader is asked next. If its copy is corrupt too, a newer snapshot is requested, which the leader then takes.
      */
     void onDamaged(SnapshotId damaged) {
         boolean isLeaders = source != null && source.equals(leader);

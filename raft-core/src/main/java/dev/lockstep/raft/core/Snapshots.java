@@ -16,45 +16,50 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica's snapshots, in every role (chapter 5): decides when one is taken, cuts the log
- * behind it, serves it to others, and installs one that was fetched.
+ * Decides when to take a snapshot (chapter 5), and compacts the log once the snapshot is durable.
  *
- * <p>The log is cut only behind a snapshot that is durable. Older snapshots are dropped, but not
- * while somebody fetches them. A transfer also keeps the log behind its snapshot, within a bound.
- *
- * <p>Where the state machine keeps its state durably itself, snapshots are taken by reference: they
- * hold no state, and nobody can fetch them. Once somebody wants to, one is taken with the state.
+ * <p>If the state machine persists its own state, snapshots are taken by reference: they contain no state and cannot be fetched. A full snapshot is taken when a peer requests one.
  */
 final class Snapshots {
-    /** So many election timeouts after the last question about it a snapshot counts as fetched. */
+    /**
+     * The number of election timeouts for which a fetch request pins a snapshot.
+     */
     private static final int PINNED_TIMEOUTS = 10;
 
-    /** So many times the bytes between two snapshots the log is kept for who fetches one. */
+    /**
+     * The most log retained for a follower that fetches a snapshot, in snapshot intervals.
+     */
     private static final long SNAPSHOTS_BEHIND = 4;
 
     final SnapshotFetch fetch;
     private final RaftCore core;
     private final Compaction compaction;
 
-    /** Durable and not dropped, ascending; the last is the newest. */
+    /**
+     * The durable snapshots, oldest first.
+     */
     private final List<Held> held = new ArrayList<>(1);
 
     /**
-     * Fetched and durable, and not installed yet; null when there is none. It isn't dropped as long
-     * as it may be needed: deleting a file takes its time, in which the same one could be fetched
-     * again, and installed, and then lost.
+     * A downloaded snapshot that is not installed yet, or null. It is kept while it may be needed: deletion is asynchronous and could remove the same file after a second download installed it.
      */
     private @Nullable SnapshotMeta arrived;
 
-    /** The one that is being taken; null when none is. */
+    /**
+     * The position of the snapshot being taken, or null.
+     */
     private @Nullable LogPosition taking;
 
     private boolean wanted;
 
-    /** Whether somebody wants to fetch one, and all are by reference. */
+    /**
+     * Whether a peer needs a full snapshot while all are by reference.
+     */
     private boolean stateWanted;
 
-    /** Whether nothing is to be kept behind the next snapshot. */
+    /**
+     * Whether the next compaction should retain no log tail.
+     */
     private boolean crowded;
 
     private static final class Held {
@@ -88,7 +93,7 @@ final class Snapshots {
             onTaken(taken.meta());
         } else if (news instanceof SnapshotEvent.Failed) {
             taking = null;
-            stateWanted = false; // whoever wants it asks again
+            stateWanted = false; 
         } else if (news instanceof SnapshotEvent.Stored stored) {
             fetch.onStored(stored);
         } else if (news instanceof SnapshotEvent.Received received) {
@@ -110,19 +115,19 @@ final class Snapshots {
         return taking == null && arrived == null && !wanted && !stateWanted && fetch.isIdle();
     }
 
-    // ---- taking ----
 
     void handed(long index, long bytes) {
         compaction.handed(index, bytes);
     }
 
-    /** Takes one when it is time to; after everything was handed out, so behind all of that. */
+    /**
+     * Takes a snapshot of all dispatched entries if one is due.
+     */
     void takeIfDue() {
         long index = core.commits.handed();
         boolean withState = stateWanted && reachesOwnState(index);
         boolean due = wanted || withState || isEnough(index);
-        // No snapshot is of a term that this disk hasn't heard of: a restart would find a log that
-        // is ahead of its own hard state.
+        // The term must be durable first, or a restart would find a log ahead of its hard state.
         if (!due || taking != null || !core.disk.termIsDurable()) {
             return;
         }
@@ -146,12 +151,16 @@ final class Snapshots {
                                 core.ownState != null && !withState)));
     }
 
-    /** At first the state is ahead of what was handed out in this process. */
+    /**
+     * After a restart, a durable state is ahead of the dispatched index at first.
+     */
     private boolean reachesOwnState(long index) {
         return core.ownState == null || index >= core.ownState.index();
     }
 
-    /** By what was handed out behind the last snapshot. */
+    /**
+     * Returns whether enough was dispatched since the last snapshot.
+     */
     private boolean isEnough(long index) {
         int entries = core.options.snapshotEntries();
         return compaction.bytesSinceLast() >= core.options.snapshotBytes()
@@ -161,16 +170,16 @@ final class Snapshots {
     private void onTaken(SnapshotMeta meta) {
         taking = null;
         if (isStateOfNewest(meta)) {
-            held.remove(held.size() - 1); // its file took the place of the one without
+            held.remove(held.size() - 1); // the full snapshot replaced the file of the reference
             addForFetching(meta);
             return;
         }
         if (meta.position().index() <= newestIndex()) {
-            dropUnlessNeeded(meta.position()); // one was installed meanwhile
+            dropUnlessNeeded(meta.position()); // a newer one was installed meanwhile
             return;
         }
         if (meta.position().index() > core.commits.committed()) {
-            install(meta); // a witness's, of its leader
+            install(meta); // a witness stored its leader's position
             return;
         }
         if (stateWanted && !meta.byReference()) {
@@ -191,7 +200,9 @@ final class Snapshots {
         return newest.byReference() && newest.position().equals(meta.position());
     }
 
-    /** It isn't dropped before whoever wants it has had time to ask again. */
+    /**
+     * Pins the snapshot until the peer has had time to repeat its request.
+     */
     private void addForFetching(SnapshotMeta meta) {
         stateWanted = false;
         Held one = new Held(meta);
@@ -201,8 +212,7 @@ final class Snapshots {
     }
 
     /**
-     * Makes a leader's snapshot this witness's own: without any state it is no more than what the
-     * leader has told already. Asked for again as long as it isn't there.
+     * Persists the leader's snapshot position on a witness, which needs no download. The leader repeats its offer until this succeeds.
      */
     void store(SnapshotMeta meta) {
         if (taking == null && core.disk.termIsDurable()) {
@@ -211,7 +221,9 @@ final class Snapshots {
         }
     }
 
-    /** There is one file of a position, whether it was taken here or fetched. */
+    /**
+     * Deletes a snapshot unless its position is in use. Taken and fetched snapshots of one position share a file.
+     */
     private void dropUnlessNeeded(LogPosition position) {
         if (!position.equals(taking)
                 && !isArrived(position)
@@ -234,9 +246,7 @@ final class Snapshots {
     }
 
     /**
-     * A follower that fetches a snapshot needs the log behind it next. If that were cut meanwhile
-     * it would have to begin again, for ever where snapshots are taken faster than they are sent.
-     * So the log stays, but for no more bytes than some snapshots' worth, and for nobody silent.
+     * Returns the highest index that may be compacted. A follower that fetches a snapshot needs the entries after it, and would never catch up if snapshots were taken faster than they are sent. Those entries are retained up to a size limit, and only for responsive followers.
      */
     private long neededBehind(long snapshot) {
         if (!(core.behaviour() instanceof Leader leader)) {
@@ -268,9 +278,10 @@ final class Snapshots {
                 });
     }
 
-    // ---- sending ----
 
-    /** Tells a follower whose next entry is gone from the log to fetch a snapshot. */
+    /**
+     * Offers a snapshot to a follower whose next entry has been compacted.
+     */
     void offer(Progress follower, Iterable<Progress> others) {
         if (follower.mayBeOffered(core.now(), core.options.electionTimeout().toNanos() / 2)) {
             long base = core.log.base().index();
@@ -297,7 +308,9 @@ final class Snapshots {
         return null;
     }
 
-    /** The leader itself, or, to spare it, another follower that is about as far. */
+    /**
+     * Chooses an up-to-date follower as the source if allowed, to offload the leader.
+     */
     private ReplicaId source(Progress follower, Iterable<Progress> others) {
         long patience = core.options.electionTimeout().toNanos();
         if (core.options.snapshotsFromFollowers()) {
@@ -316,18 +329,18 @@ final class Snapshots {
     void onFetch(ReplicaId from, FetchSnapshot request) {
         Held found = core.self.isWitness() ? null : find(request);
         if (found != null && from.isWitness()) {
-            core.behaviour().onTooOld(from); // it needs the position only
+            core.behaviour().onTooOld(from); // a witness needs only the position
             return;
         }
         if (found == null) {
-            // Who has lost the state before its log needs one that may not have been taken yet.
+            // A replica that lost its snapshot may need one that has not been taken yet.
             boolean isLast = core.leader() == null || core.leader().equals(core.self);
             wanted |=
                     isLast
                             && request.id() == null
                             && newestIndex() < request.atLeast()
                             && core.commits.handed() >= request.atLeast();
-            // One of a state that ends before would not be what was asked for.
+            // A snapshot of an earlier state would not satisfy the request.
             stateWanted |=
                     core.ownState != null
                             && request.id() == null
@@ -360,7 +373,6 @@ final class Snapshots {
         return null;
     }
 
-    // ---- installing ----
 
     /**
      * A fetched snapshot is durable. What this replica knows to be committed anyway it needs no
@@ -371,14 +383,18 @@ final class Snapshots {
         install(received.meta());
     }
 
-    /** Whether a snapshot of that position holds what can't be had from the log. */
+    /**
+     * Returns whether a snapshot at this position covers entries that the log cannot supply.
+     */
     boolean isNeeded(LogPosition position) {
         long index = position.index();
         boolean isDamaged = index > core.repair.soundUpTo();
         return mayBeNeeded(position) && (isDamaged || index > core.commits.committed());
     }
 
-    /** Damage may show in whatever the state machine hasn't been given yet. */
+    /**
+     * Returns whether it could become needed: any entry not yet dispatched may prove corrupt.
+     */
     private boolean mayBeNeeded(LogPosition position) {
         long index = position.index();
         return index >= core.log.base().index() && index > core.commits.handed();
@@ -394,8 +410,8 @@ final class Snapshots {
             keep(meta);
             return;
         }
-        // Where the log holds the position it agrees up to there, and what follows may be the
-        // leader's; else all of it is behind or in conflict (§5.3).
+        // If the log contains the position, it matches up to there and later entries may be valid.
+        // Otherwise the whole log is outdated or conflicts (§5.1).
         boolean rest = core.log.holds(position);
         core.configurations.restartAt(meta.configurationIndex(), meta.membership(), rest);
         core.logRestartsAt(position, meta.timestampMillis());
@@ -409,7 +425,9 @@ final class Snapshots {
         dropOld();
     }
 
-    /** Of two the newer one: it stands for all that the other does. */
+    /**
+     * Keeps the newer of two pending snapshots, which covers the older one.
+     */
     private void keep(SnapshotMeta meta) {
         SnapshotMeta before = arrived;
         if (before != null && before.position().index() > meta.position().index()) {
@@ -422,7 +440,9 @@ final class Snapshots {
         }
     }
 
-    /** After each event: it may be needed now and this replica follow, or it is of no more use. */
+    /**
+     * Installs or deletes the pending snapshot if that is now possible. Called after each event.
+     */
     void installArrived() {
         SnapshotMeta meta = arrived;
         if (meta != null) {

@@ -19,12 +19,9 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * Messages of an older term. Requests are answered with the current term: a leader of an older term
- * learns so that there is a later one, even from a server that no election made known to it, and
- * steps down (§3.3). Replies speak of a question that no longer stands, and are dropped.
+ * Handles a message of an older term. Requests get a response with the current term, so a stale leader steps down (§3.3). Responses are dropped.
  *
- * <p>The asker may lead again in that later term, and count its rounds anew: an answer that named
- * the old one would confirm reads that came long after it. So it names none.
+ * <p>The sender may already lead or campaign in the current term. A heartbeat response therefore carries round 0, since the old round could confirm later reads, and a vote request gets a response that counts in no election.
  */
 final class StaleTerm {
     private StaleTerm() {}

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.core;
 
 /**
- * Since when something that was asked for makes no progress. Answers come in the order of asking.
+ * Measures how long a queue of requests has made no progress. Requests complete in order.
  */
 final class Stall {
     private int outstanding;
@@ -21,27 +21,34 @@ final class Stall {
         sinceNanos = nowNanos;
     }
 
-    /** Nothing was to be asked for until now. */
+    /**
+     * Restarts the idle time.
+     */
     void excuse(long nowNanos) {
         lastNanos = nowNanos;
     }
 
-    /** What was asked for will not be answered. */
+    /**
+     * Discards the outstanding requests, which will never complete.
+     */
     void forget() {
         outstanding = 0;
     }
 
-    /** Whether everything that was asked for is answered. */
     boolean isIdle() {
         return outstanding == 0;
     }
 
-    /** For how long nothing was answered though something is asked for; 0 while nothing is. */
+    /**
+     * Returns the time without progress, or 0 if no request is outstanding.
+     */
     long nanos(long nowNanos) {
         return outstanding == 0 ? 0 : nowNanos - sinceNanos;
     }
 
-    /** For how long nothing was asked for; 0 while something waits. */
+    /**
+     * Returns the time since the last request, or 0 if one is outstanding.
+     */
     long idleNanos(long nowNanos) {
         return outstanding > 0 ? 0 : nowNanos - lastNanos;
     }

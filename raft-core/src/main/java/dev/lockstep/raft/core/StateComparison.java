@@ -13,9 +13,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's book of what the replicas have made of the log, at the latest places of comparison.
- * Where a majority of the full voters agrees, whoever differs is told so; without one nobody can
- * say who is right, and there is an alarm and nothing else. The leader's own report is one of many.
+ * Compares the replicas' state hashes on the leader, at the latest comparison indexes. If a majority of the full voters agrees, each replica that differs receives a verdict. Without a majority, a difference only raises an alarm. The leader's hash counts like any other.
  */
 final class StateComparison {
     private static final int KEPT = 4;
@@ -32,7 +30,9 @@ final class StateComparison {
         this.core = core;
     }
 
-    /** Takes what a replica has reported; that of whoever isn't a member counts nothing. */
+    /**
+     * Records a member's hash; ignores non-members.
+     */
     void report(ReplicaId from, StateHash hash) {
         if (!core.membership().contains(from)) {
             return;
@@ -40,7 +40,7 @@ final class StateComparison {
         Place place = places.computeIfAbsent(hash.index(), index -> new Place());
         place.reports.put(from, hash);
         if (places.size() > KEPT) {
-            places.pollFirstEntry(); // perhaps this very one, of a replica that is far behind
+            places.pollFirstEntry(); // possibly the new one, if the replica lags
         }
         judge(place);
     }
@@ -80,7 +80,9 @@ final class StateComparison {
         return true;
     }
 
-    /** The report of one of a majority that agrees; null while there is none. */
+    /**
+     * Returns a hash on which a majority agrees, or null.
+     */
     private @Nullable StateHash agreed(Place place, Part part, Predicate<StateHash> comparable) {
         for (StateHash candidate : place.reports.values()) {
             if (comparable.test(candidate)
@@ -108,7 +110,9 @@ final class StateComparison {
                 && (!membership.isJoint() || isMajority(place, membership.outgoing(), agrees));
     }
 
-    /** Witnesses apply nothing, so nothing can be said of them. */
+    /**
+     * Witnesses have no state and are not counted.
+     */
     private boolean isMajority(Place place, List<ReplicaId> voters, Predicate<StateHash> agrees) {
         int full = 0;
         int agreeing = 0;

@@ -7,8 +7,7 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this replica has made of the log at the latest places of comparison; stops it when a
- * majority has made something else of the same entries. The leader is judged as any other.
+ * Keeps this replica's latest state hashes, and halts it if a majority computed different ones. This applies to the leader too.
  */
 final class StateWatch {
     private static final int KEPT = 8;
@@ -16,7 +15,9 @@ final class StateWatch {
     private final RaftCore core;
     private final ArrayDeque<StateHash> own = new ArrayDeque<>(1);
 
-    /** Whether a majority has made something else of the log. */
+    /**
+     * Whether this replica's hash differed from the majority's.
+     */
     private boolean distrusted;
 
     StateWatch(RaftCore core) {
@@ -36,8 +37,7 @@ final class StateWatch {
     }
 
     /**
-     * Believes a leader only as far as it can see for itself: a verdict on what this replica
-     * doesn't hold any more, or on what another process reported in its name, changes nothing.
+     * Checks a verdict against the local hash. A verdict on a hash that is no longer kept, or that an earlier process reported, has no effect.
      */
     void judged(StateVerdict verdict) {
         StateHash mine = at(verdict.agreed().index());
@@ -59,34 +59,16 @@ final class StateWatch {
 
     private Fault fault(StateHash.Part part, StateHash mine, StateHash agreed) {
         String evidence =
-                core.self
-                        + " has hashes "
-                        + mine
-                        + ", a majority of the full voters has "
-                        + agreed
-                        + ". ";
+                core.self + " has hashes " + mine + ", but a majority of the full voters has " + agreed + ". ";
         return switch (part) {
             case LOG ->
                     new Fault(
                             Fault.Code.LOG_CORRUPT,
-                            evidence
-                                    + "The entries that were applied here are not those that the"
-                                    + " majority has, so neither log nor state of this replica can"
-                                    + " be trusted; it has stopped, and must not vote again. Keep"
-                                    + " its directory as evidence, and start this node with an"
-                                    + " empty one.");
+                            evidence + "This replica applied different entries from the " + "majority, so neither its log nor its state can be " + "trusted. It has stopped and must not vote again. Keep " + "its directory as evidence, and start this node with an " + "empty one.");
             case SESSIONS, MACHINE ->
                     new Fault(
                             Fault.Code.STATE_DIVERGED,
-                            evidence
-                                    + "The logs are the same and the states are not: the state"
-                                    + " machine depends on more than its commands, or memory was"
-                                    + " damaged. This replica has stopped, since its answers may be"
-                                    + " wrong; its log is good, but a snapshot that it took since"
-                                    + " may hold the difference, and would be restored if it were"
-                                    + " opened again. Keep its directory as evidence, start from an"
-                                    + " empty one, and replace the node by a change of the"
-                                    + " membership.");
+                            evidence + "The logs are the same but the states differ: the state " + "machine is not deterministic, or memory was corrupted. " + "This replica has stopped because its results may be " + "wrong. Its log is intact, but a recent snapshot may " + "contain the difference and would be restored on " + "reopening. Keep its directory as evidence, start from an" + " empty one, and replace the node through a membership " + "change.");
         };
     }
 }

@@ -6,16 +6,16 @@ import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's way out (§3.10): it takes no new proposals, brings the target's log to its own end,
- * and asks the target to campaign. If no successor shows within an election timeout it goes on
- * leading.
+ * One leadership transfer (§3.10). The leader refuses new proposals, brings the target up to date and asks it to campaign. If the target has not taken over within an election timeout, the leader resumes.
  */
 final class Transfer {
     private final long id;
     private final Progress target;
     private final long deadlineNanos;
 
-    /** From then on it doesn't wait for commits. */
+    /**
+     * When to stop waiting for pending entries to commit.
+     */
     private final long patienceNanos;
 
     private boolean asked;
@@ -48,13 +48,12 @@ final class Transfer {
         if (member != null && member.isWitness()) {
             return member + " is a witness, which never leads";
         }
-        String who = wanted == null ? "no other voter" : wanted + " is no other voter that";
-        return who + " was heard within the election timeout";
+        String who = wanted == null ? "no other voter responded" : wanted + " is not another voter that responded";
+        return who + " within the election timeout";
     }
 
     /**
-     * Asks the target once it holds everything, and that is committed: else whoever proposed the
-     * rest wouldn't know what became of it.
+     * Returns true once, when the target should campaign: it has the whole log and the log is committed, so that proposers learn their outcomes.
      */
     void advance(RaftCore core, Leader leader) {
         boolean isSettled =
@@ -65,7 +64,9 @@ final class Transfer {
         }
     }
 
-    /** Not once the connection to the target is gone. */
+    /**
+     * Returns whether the target is still connected.
+     */
     boolean canSucceed(RaftCore core) {
         return core.isReachable(target.replica.node());
     }
@@ -78,10 +79,7 @@ final class Transfer {
         core.outbox.add(
                 new Effect.TransferAborted(
                         id,
-                        target.replica
-                                + " did not take over in time; "
-                                + core.self
-                                + " goes on leading",
+                        target.replica + " did not take over in time; " + core.self + " remains the leader",
                         asked));
     }
 }

@@ -8,9 +8,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * Answers requests for votes, in every role. It judges by term and log alone; whether the sender
- * belongs to the group is for those to judge who count. (If receivers judged, a replaced voter
- * unknown to some could deadlock an election.)
+ * Handles vote and pre-vote requests in every role. It does not check the sender's membership; the candidate does that when it counts votes. Otherwise a new voter that some replicas do not know yet could deadlock an election.
  */
 final class Voter {
     private final RaftCore core;
@@ -20,11 +18,11 @@ final class Voter {
     }
 
     /**
-     * Would this server vote so, were it asked in earnest? Nothing changes by the question (§9.6).
+     * Reports whether this replica would grant its vote, without changing term or vote (§9.6).
      */
     void onRequestPreVote(ReplicaId from, RequestPreVote request) {
-        // One that was removed and never learned of it takes itself for a member and campaigns; so
-        // it becomes known, and can be added again.
+        // A replica that never learned of its removal campaigns. Record it so it can be added
+        // again.
         if (!core.membership().contains(from)) {
             core.outsiders.heard(from, core.now());
         }
@@ -45,14 +43,12 @@ final class Voter {
 
     void onRequestVote(ReplicaId from, RequestVote request) {
         if (request.term() < core.term()) {
-            // By nothing that counts in an election: who asked may campaign in this term by now.
             StaleTerm.answer(core, from, request);
             return;
         }
         if (request.term() > core.term()) {
             if (core.refusesVotes() && !request.transfer()) {
-                return; // a server that hears its leader isn't disturbed by one that doesn't
-                // (§4.2.3)
+                return; // a follower with a live leader ignores disruptive servers (§4.2.3)
             }
             core.becomeFollower(request.term());
         }
@@ -67,14 +63,12 @@ final class Voter {
             core.behaviour().onVoteGranted();
         }
         // A vote lost in a restart could be cast again in the same term and elect two leaders, so
-        // it is on disk first.
+        // the reply waits for the disk.
         core.outbox.sendDurably(from, new VoteReply(core.term(), granted));
     }
 
     /**
-     * Whether a log that ends there holds everything that this server knows to be committed
-     * (§3.6.1). What a full disk has refused counts for nothing, as after a restart: or two with
-     * such a tail could each refuse the other, and the third be dead.
+     * Returns whether the candidate's log is at least as up to date as this one (§3.6.1). Entries that a full disk rejected are ignored, as after a restart. Otherwise two such replicas could refuse each other while the third is down.
      */
     private boolean isUpToDate(LogPosition last) {
         return last.compareTo(core.disk.writableLast()) >= 0;

@@ -7,19 +7,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many witnesses a group may have: fewer than full voters. Then the full ones alone are a
- * majority, and while they are all well every commit is on so many disks as without witnesses. For
- * the time until somebody that joins has caught up there may be as many as full voters, so that a
- * full one that was lost can be replaced; with more, witnesses alone would be a majority, and could
- * keep the group from ever electing anybody who holds the state.
+ * Requires fewer witnesses than full voters. The full voters alone are then a majority, and while they are healthy each commit has as many full copies as without witnesses. The numbers may be equal while a joining voter catches up, so that a lost one can be replaced. A majority of witnesses could block the election of every replica that has the state.
  */
 final class WitnessBound {
     private WitnessBound() {}
 
     /**
-     * Why these can't vote; null when they can.
-     *
-     * @param joining who will vote, too
+     * Returns why this set of voters is invalid, or null.
+     * @param joining the learners that will become voters
      */
     static @Nullable String refusal(List<ReplicaId> voters, List<ReplicaId> joining) {
         List<ReplicaId> all = new ArrayList<>(voters);
@@ -29,17 +24,14 @@ final class WitnessBound {
             return tooMany(
                     all,
                     witnesses,
-                    "there must be fewer witnesses than full voters, or the full ones alone are no"
-                            + " majority and nothing is ever committed without a witness; remove"
-                            + " witnesses by the same change, or add full voters first");
+                    "there must be fewer witnesses than full voters, otherwise every " + "commit depends on a witness; remove witnesses in the same " + "change, or add full voters first");
         }
         int now = Membership.witnesses(voters);
         if (2 * now > voters.size()) {
             return tooMany(
                     voters,
                     now,
-                    "until the others have caught up the witnesses would be a majority by"
-                            + " themselves; replace fewer full voters at a time");
+                    "the witnesses would be a majority by themselves until the new " + "voters have caught up; replace fewer full voters at a time");
         }
         return null;
     }

@@ -6,37 +6,39 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A leader's rule for its witnesses: how much of the log their logs may hold.
+ * Decides how much of the log the leader sends to witnesses.
  *
- * <p>A witness gives its vote only to who holds at least what it holds, and nobody can get from it
- * what it holds. So a position that no full replica alive holds would block every election. As long
- * as the full voters alone commit, witnesses are told what is committed and no more: whatever
- * majority is alive, some full replica of it holds all that, and can win.
+ * <p>A witness votes only for a log as up to date as its own, but cannot supply entries. A position that no live full replica has would therefore block every election. While the full voters commit by themselves, witnesses receive only committed positions, so every live majority contains a full replica that can win.
  *
- * <p>When something has waited for an election timeout to be on a majority of full replicas, and a
- * quorum answers nevertheless, the group <em>runs on the witness</em>: positions go to witnesses
- * once their entries are on so many full disks, the leader's among them, that the witnesses
- * complete a quorum; their acknowledgements then commit. Until enough full replicas have caught up,
- * those disks are the only ones with what is committed. Entries of an older term go along with one
- * of this term and not before, since only that proves that they stay (§3.6.2).
+ * <p>If an entry has waited an election timeout for a majority made of full replicas while a quorum still responds, the group <em>runs on the witness</em>. A position is then sent once the leader and enough other full replicas have persisted it for the witnesses to complete a quorum. Until more full replicas catch up, those disks have the only copies. Entries of older terms are sent only with one of this term, because until then they can be overwritten (§3.6.2).
  */
 final class Witnesses {
     private final RaftCore core;
     private final Followers followers;
 
-    /** Up to here a witness may be told positions; sinks when another membership demands more. */
+    /**
+     * The last index that witnesses may receive. It can decrease after a membership change.
+     */
     private long limit;
 
-    /** Up to here witnesses may have been told while commits needed them. */
+    /**
+     * The highest limit while commits needed witnesses.
+     */
     private long told;
 
-    /** Whether commits rest on witnesses, or did and full replicas lack something of that. */
+    /**
+     * Whether commits depend on witnesses, or full replicas still lack entries committed that way.
+     */
     private boolean running;
 
-    /** Whether witnesses are told more than full replicas alone commit. */
+    /**
+     * Whether witnesses receive uncommitted positions.
+     */
     private boolean telling;
 
-    /** What a majority of full replicas is to hold; 0 while it holds everything. */
+    /**
+     * The index that a majority made of full replicas must reach in this round; 0 if it has everything.
+     */
     private long awaited;
 
     private long awaitedSinceNanos;
@@ -46,19 +48,25 @@ final class Witnesses {
         this.followers = followers;
     }
 
-    /** Whether commits need a witness. */
+    /**
+     * Returns whether commits depend on a witness.
+     */
     boolean areNeeded() {
         return running;
     }
 
-    /** The last index that may be sent to a follower now. */
+    /**
+     * Returns the last index that may be sent to the follower now.
+     */
     long end(Progress follower) {
         return follower.replica.isWitness() ? limit : core.log.lastIndex();
     }
 
-    /** What a follower is sent of some entries. */
+    /**
+     * Returns the entries in the form that the follower stores.
+     */
     static List<Entry> kept(Progress follower, List<Entry> entries) {
-        assert entries.stream().noneMatch(Witnesses::isPosition) : "sent on: " + entries;
+        assert entries.stream().noneMatch(Witnesses::isPosition) : "the leader has entries without payloads: " + entries;
         if (!follower.replica.isWitness()) {
             return entries;
         }
@@ -73,10 +81,12 @@ final class Witnesses {
         return entry.kind() == EntryKind.POSITION;
     }
 
-    /** Called before anything is sent, at each heartbeat at the least. */
+    /**
+     * Recomputes the limit. Called before replicating, and at least once per heartbeat.
+     */
     void look() {
         limit = core.commits.committed();
-        if (!core.membership().hasWitnesses()) { // but they may be joining, or be told farewell
+        if (!core.membership().hasWitnesses()) { // some may still be joining or leaving
             running = false;
             telling = false;
             awaited = 0;
@@ -95,25 +105,30 @@ final class Witnesses {
         }
     }
 
-    /** Full replicas alone make the quorum. */
+    /**
+     * The match index for a quorum of full replicas only.
+     */
     private static long inFull(Progress follower) {
         return follower.replica.isWitness() ? 0 : follower.match();
     }
 
-    /** Witnesses complete the quorum. */
+    /**
+     * The match index for a quorum that witnesses complete.
+     */
     private static long orWitness(Progress follower) {
         return follower.replica.isWitness() ? Long.MAX_VALUE : follower.match();
     }
 
     /**
-     * @param full what a majority of disks holds, all of them full replicas'
+     * Starts or stops running on the witness.
+     * @param full the highest index persisted by a majority made of full replicas
      */
     private void watch(long full) {
         long timeout = core.options.electionTimeout().toNanos();
         long waitedNanos = core.now() - awaitedSinceNanos;
         if (full >= awaited) {
-            // Rounds, as when a server joins (§4.2.1): under load a full voter never holds all that
-            // witnesses were told, so it is enough that it keeps up.
+            // Measured in rounds, as for a joining server (§4.2.1). Under load a full voter always
+            // trails the witnesses, so keeping up is enough.
             telling = telling && full < told && waitedNanos >= timeout / 2;
             awaited = full < core.log.lastIndex() ? core.log.lastIndex() : 0;
             awaitedSinceNanos = core.now();

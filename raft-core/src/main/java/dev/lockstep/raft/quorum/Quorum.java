@@ -7,17 +7,14 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * What a majority has reached. A joint membership needs a majority of each half (§4.3); learners
- * count nowhere.
+ * Computes quorum values. A joint membership needs a majority of both voter sets (§4.3); learners never count.
  */
 public final class Quorum {
     private Quorum() {}
 
     /**
-     * The greatest value that a quorum has reached: an index that is replicated, a round that is
-     * confirmed, a time since which enough servers were heard.
-     *
-     * @param reached what one voter has reached; asked for voters only
+     * Returns the greatest value that a quorum has reached, such as a match index, heartbeat round or response time.
+     * @param reached the value of one voter; called for voters only
      */
     public static long reached(Membership membership, ToLongFunction<ReplicaId> reached) {
         long incoming = byMajority(membership.voters(), reached);
@@ -33,8 +30,7 @@ public final class Quorum {
             values[i] = reached.applyAsLong(voters.get(i));
         }
         Arrays.sort(values);
-        // Sorted ascending, the values from this place on are those of a smallest majority, n/2 + 1
-        // voters.
+        // The values from this index on belong to the smallest majority, n/2 + 1 voters.
         return values[count - (count / 2 + 1)];
     }
 }

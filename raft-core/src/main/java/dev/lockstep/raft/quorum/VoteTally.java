@@ -7,14 +7,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the votes of one round. Each voter counts once, in its incarnation; what others say counts
- * nothing.
+ * Counts the votes of one round. Each voter counts once, and only in the configured incarnation.
  */
 public final class VoteTally {
-    /** How a round stands. */
+    /**
+     * The state of a round.
+     */
     public enum Result {
         WON,
-        /** A quorum can't be reached any more. */
+        /**
+         * A quorum is no longer possible.
+         */
         LOST,
         PENDING
     }
@@ -26,7 +29,9 @@ public final class VoteTally {
         this.membership = membership;
     }
 
-    /** Takes a voter's first answer; ignores a second one and everybody who isn't a voter. */
+    /**
+     * Records a voter's first response; ignores duplicates and non-voters.
+     */
     public void record(ReplicaId voter, boolean granted) {
         if (membership.isVoter(voter)) {
             votes.putIfAbsent(voter, granted);

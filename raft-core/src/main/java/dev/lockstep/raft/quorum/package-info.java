@@ -1,6 +1,5 @@
 /**
- * Pure arithmetic of agreement: majorities, joint quorums, vote tallies and the commit index that a
- * set of acknowledgements allows.
+ * Quorum arithmetic: majorities, joint quorums and vote tallies. Pure code that runs on the caller's thread.
  */
 @NullMarked
 package dev.lockstep.raft.quorum;

@@ -13,13 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a core can ask for. A runner carries effects out in the order in which it gets
- * them.
+ * An action that the core requests. The runner executes effects in the order it receives them.
  */
 public sealed interface Effect {
     void runOn(Runner runner);
 
-    /** One method per effect: a new effect breaks every runner at compile time. */
+    /**
+     * Has one method per effect, so a new effect fails compilation until every runner handles it.
+     */
     interface Runner {
         void persist(Persist effect);
 
@@ -59,19 +60,13 @@ public sealed interface Effect {
     }
 
     /**
-     * Makes changes durable, in the order of the components, after all earlier ones; answered by
-     * {@link Event.Persisted}, or by one {@link Event.Unwritten} for all in flight where the disk
-     * has no room; from then on none brings entries or copies, until there is room. Many may be in
-     * flight.
-     *
-     * @param founding null when it stays
-     * @param hardState null when it stays
-     * @param truncateFrom the first index to drop; 0 for none
-     * @param base the position before the first entry that is kept from now on, which the log holds
-     *     unless all of it was just dropped; null when it stays. A durable snapshot stands for what
-     *     was before
-     * @param copies of entries that the log holds and the disk has damaged, ascending
-     * @param entries what follows the rest of the log
+     * Persists changes in the order of the components, after all earlier persists. Many may be in flight. The response is {@link Event.Persisted}, or one {@link Event.Unwritten} for all in flight if the disk is full; later persists then have no entries or copies until there is space.
+     * @param founding the bootstrap record, or null if unchanged
+     * @param hardState the hard state, or null if unchanged
+     * @param truncateFrom the first index to truncate; 0 for none
+     * @param base the position before the first retained entry, or null if unchanged. A durable snapshot covers it, and the log contains it unless the whole log was just truncated
+     * @param copies replacements for corrupt entries, ascending
+     * @param entries the entries to append
      */
     record Persist(
             PersistToken token,
@@ -98,7 +93,9 @@ public sealed interface Effect {
         }
     }
 
-    /** Committed entries, in log order without a gap; answered by {@link Event.Applied}. */
+    /**
+     * Applies consecutive committed entries. The response is {@link Event.Applied}.
+     */
     record Apply(List<Entry> entries) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -106,7 +103,9 @@ public sealed interface Effect {
         }
     }
 
-    /** Reads durable entries back, at least one; answered by {@link Event.Loaded}. */
+    /**
+     * Reads at least one durable entry. The response is {@link Event.Loaded}.
+     */
     record Load(long from, int maxBytes) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -114,7 +113,9 @@ public sealed interface Effect {
         }
     }
 
-    /** The proposal stands at this place of the leader's log; it may still be overwritten. */
+    /**
+     * Reports where the leader appended a proposal. The entry may still be overwritten.
+     */
     record Admitted(Ticket ticket, LogPosition at) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -124,7 +125,9 @@ public sealed interface Effect {
 
     /** The proposal was not appended. */
     record Refused(Ticket ticket, Reason reason) implements Effect {
-        /** Why not. */
+        /**
+         * The reason for the refusal.
+         */
         public enum Reason {
             NO_LEADER,
             OVERLOADED,
@@ -137,7 +140,9 @@ public sealed interface Effect {
         }
     }
 
-    /** The proposal is the leader's to append: sent to it, once. */
+    /**
+     * Forwards a proposal to the leader, once.
+     */
     record Forward(ReplicaId leader, Message message) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -146,13 +151,13 @@ public sealed interface Effect {
     }
 
     /**
-     * The reads may run once the state machine has applied {@code index}.
-     *
-     * @param lease what it rests on, to be checked again before the answer; null when a quorum has
-     *     confirmed it
+     * Allows reads to run once the state machine has applied {@code index}.
+     * @param lease the lease to check again before responding, or null if a quorum confirmed the reads
      */
     record ReadReady(long id, long index, @Nullable Lease lease) implements Effect {
-        /** Confirmed by a quorum. */
+        /**
+         * Creates the effect for reads that a quorum confirmed.
+         */
         public ReadReady(long id, long index) {
             this(id, index, null);
         }
@@ -163,7 +168,9 @@ public sealed interface Effect {
         }
     }
 
-    /** No leader has confirmed itself for these reads; ask again. */
+    /**
+     * Reports that no leader confirmed the reads. They may be retried.
+     */
     record ReadRefused(long id) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -172,10 +179,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Leadership was not handed over, and stays; a transfer that succeeds shows as {@link
-     * RoleChanged}.
-     *
-     * @param wasAsked whether the successor was asked to campaign: it may still do so
+     * Reports a failed leadership transfer. A successful one appears as {@link RoleChanged}.
+     * @param wasAsked whether the target was asked to campaign, which it may still do
      */
     record TransferAborted(long id, String reason, boolean wasAsked) implements Effect {
         public TransferAborted(long id, String reason) {
@@ -189,11 +194,8 @@ public sealed interface Effect {
     }
 
     /**
-     * The change that a client asked for is committed, its last step included. What joins becomes a
-     * voter later, on its own. A change whose leader steps down before ends without an effect: it
-     * may yet be made.
-     *
-     * @param index of the entry of the configuration that it led to
+     * Reports that the last step of a requested membership change is committed. Joining learners are promoted later. If the leader steps down first, no effect is emitted and the outcome is unknown.
+     * @param index the index of the resulting configuration entry
      */
     record ChangeDone(long id, long index, Membership membership) implements Effect {
         @Override
@@ -203,9 +205,8 @@ public sealed interface Effect {
     }
 
     /**
-     * The change was not begun, and nothing is different.
-     *
-     * @param passing whether it may be taken when it is asked for again soon, maybe elsewhere
+     * Reports that a membership change was refused and nothing changed.
+     * @param passing whether the cause is transient, so that a retry here or elsewhere may succeed
      */
     record ChangeRefused(long id, String reason, boolean passing) implements Effect {
         @Override
@@ -215,9 +216,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Another configuration is at the log's end, which is in force, or it is committed now.
-     *
-     * @param index of its entry; 0 for the founding's
+     * Reports that the current configuration changed or was committed.
+     * @param index the index of its entry; 0 for the initial configuration
      */
     record ConfigurationChanged(long index, Membership membership, boolean committed)
             implements Effect {
@@ -228,9 +228,8 @@ public sealed interface Effect {
     }
 
     /**
-     * This replica runs, but isn't what its node's name says, or not yet; null when that is over.
-     *
-     * @param fault what is wrong, and what to do
+     * Sets or clears the warning of a replica that runs but cannot act as a full member.
+     * @param fault the problem and its remedy, or null once it is resolved
      */
     record Warned(@Nullable Fault fault) implements Effect {
         @Override
@@ -240,10 +239,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Replicas have made different things of the same log, or of different ones. Told by the
-     * leader, once for each place of comparison.
-     *
-     * @param evidence what each of them reported
+     * Reports that state hashes differ. The leader emits it once per comparison index.
+     * @param evidence each replica's hashes
      */
     record StatesDiffer(long index, String evidence) implements Effect {
         @Override
@@ -253,8 +250,7 @@ public sealed interface Effect {
     }
 
     /**
-     * This replica plays another part, or knows another term or leader. When it was the leader,
-     * what it had admitted and not committed is now of unknown outcome.
+     * Reports a new role, term or leader. If this replica was the leader, its uncommitted proposals now have an unknown outcome.
      */
     record RoleChanged(Role role, long term, @Nullable ReplicaId leader) implements Effect {
         @Override
@@ -263,7 +259,9 @@ public sealed interface Effect {
         }
     }
 
-    /** Something that concerns snapshots. */
+    /**
+     * Runs a snapshot task.
+     */
     record Snapshots(SnapshotTask work) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -271,7 +269,9 @@ public sealed interface Effect {
         }
     }
 
-    /** This replica has stopped for good; no other effect follows. */
+    /**
+     * Reports that this replica has stopped permanently. No effect follows.
+     */
     record Halt(Fault fault) implements Effect {
         @Override
         public void runOn(Runner runner) {

@@ -17,118 +17,135 @@ import dev.lockstep.raft.model.WrittenLog;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can happen to a core. */
+/**
+ * An input to the core.
+ */
 public sealed interface Event {
-    /** Time has passed: perhaps {@link RaftCore#deadlineNanos} is reached. */
+    /**
+     * Time has passed, and the core's deadline may have been reached.
+     */
     record Wake() implements Event {
         public static final Wake INSTANCE = new Wake();
     }
 
-    /** All leaders of this host send their heartbeats now, though some aren't due yet. */
+    /**
+     * All leaders on this host send their heartbeats now, even if not yet due.
+     */
     record Beat() implements Event {
         public static final Beat INSTANCE = new Beat();
     }
 
     /**
-     * This process had no time for long (it was stopped, or collected garbage), so what others have
-     * said meanwhile may still be unread: their silence means nothing yet.
+     * The process was paused, for example by garbage collection. Messages may still be unread, so the silence of peers means nothing yet.
      */
     record StoodStill() implements Event {}
 
     /**
-     * A message arrived; the transport vouches for the sender's node, the sender for its
-     * incarnation.
+     * A message arrived. The transport identifies the sender's node; the sender states its incarnation.
      */
     record Received(ReplicaId from, Message message) implements Event {}
 
     /**
-     * The transport didn't take an append, since that host isn't connected or too much waits for it
-     * already: it has not left, and what was sent behind it leads nowhere.
+     * The transport rejected an append because the host is disconnected or its queue is full. The follower will reject the appends sent after it.
      */
     record Unsent(ReplicaId to, AppendEntries append) implements Event {}
 
-    /** Messages to that host can leave from now on. */
+    /**
+     * A connection to the host was established.
+     */
     record Connected(NodeId peer) implements Event {}
 
-    /** The connection to that host is gone, without having been closed on purpose. */
+    /**
+     * The connection to the host broke unexpectedly.
+     */
     record Disconnected(NodeId peer) implements Event {}
 
     /**
-     * That host isn't heard, has begun anew, or says that it doesn't lead this group: who sleeps
-     * and trusts it wakes.
+     * The host is silent, has restarted or reports that it does not lead this group. A quiescent follower of that host wakes.
      */
     record Suspected(NodeId host) implements Event {}
 
-    /** This replica is about to be closed: if it leads, it says that it does so no more. */
+    /**
+     * This replica is about to close, and resigns if it leads.
+     */
     record Resign() implements Event {}
 
-    /** A client wants an entry of this kind in the log. */
+    /**
+     * A client proposes an entry.
+     */
     record Propose(Ticket ticket, EntryKind kind, Payload payload) implements Event {
-        /** A command for the state machine. */
+        /**
+         * Proposes a state machine command.
+         */
         public Propose(Ticket ticket, Payload payload) {
             this(ticket, EntryKind.COMMAND, payload);
         }
     }
 
     /**
-     * A client wants to read; a number stands for all reads that came together.
-     *
-     * @param byLease whether a leader that has a lease may answer at once
+     * Clients request a read index. One id covers a batch of reads.
+     * @param byLease whether a leader with a lease may respond immediately
      */
     record Read(long id, boolean byLease) implements Event {
-        /** To be confirmed by a quorum. */
+        /**
+         * Requests a read that a quorum must confirm.
+         */
         public Read(long id) {
             this(id, false);
         }
     }
 
     /**
-     * This replica is to hand leadership over, if it leads.
-     *
-     * @param target to whom; null for the voter that holds most of the log
+     * A client requests a leadership transfer.
+     * @param target the new leader, or null for the most up-to-date voter
      */
     record Transfer(long id, @Nullable NodeId target) implements Event {}
 
-    /** A client wants the membership changed; only a leader does so. */
+    /**
+     * A client requests a membership change, which only a leader accepts.
+     */
     record ChangeMembership(long id, MembershipChange change) implements Event {}
 
     /** The persist that carried this token, and all before it, are durable. */
     record Persisted(PersistToken token) implements Event {}
 
     /**
-     * Answers {@link Effect.Load} with entries as they stand on disk, consecutive from {@code
-     * from}.
+     * The response to {@link Effect.Load}: consecutive stored entries starting at {@code from}.
      */
     record Loaded(long from, List<Entry> entries) implements Event {}
 
     /**
-     * Answers {@link Effect.Load} where the disk doesn't give the first entry back as it was
-     * written.
-     *
-     * @param at the entry's position when it was asked for
+     * The response to {@link Effect.Load} if the first entry is corrupt.
+     * @param at the entry's position when it was requested
      */
     record Damaged(LogPosition at, Fault why) implements Event {}
 
     /** The state machine has applied everything up to this index. */
     record Applied(long index) implements Event {}
 
-    /** Something that concerns snapshots. */
+    /**
+     * A snapshot event occurred.
+     */
     record Snapshots(SnapshotEvent news) implements Event {}
 
-    /** The state machine has applied an entry that asks for this hash. */
+    /**
+     * The state machine applied a comparison entry and computed this hash.
+     */
     record Hashed(StateHash hash) implements Event {}
 
-    /** What room this host has for its log from now on; at first there is enough. */
+    /**
+     * The host's free-space status for the log changed. Initially there is enough.
+     */
     record RoomChanged(LogRoom room) implements Event {}
 
     /**
-     * The disk had no room for a persist, and takes none that was handed out since. What was
-     * attested durable before stays so.
-     *
-     * @param log what it has taken of this replica
+     * Storage rejected a persist, and all emitted since, because the disk is full. Earlier persists remain durable.
+     * @param log the part of this replica's log that storage accepted
      */
     record Unwritten(WrittenLog log) implements Event {}
 
-    /** Disk or state machine failed for good. */
+    /**
+     * The disk or state machine failed permanently.
+     */
     record Failed(Fault fault) implements Event {}
 }

@@ -1,22 +1,21 @@
 package dev.lockstep.raft.core.event;
 
 /**
- * Until when no other leader can have been elected, by the clocks of the host that got it (§6.4.1).
- * A quorum has promised so, and each clock's rate is trusted to be within the bound of the options.
- *
- * @param untilNanos on the monotonic clock
- * @param offsetNanos how far the wall clock was ahead of the monotonic one; where the two have
- *     since gone apart, one of them has jumped or stood still, and nothing is trusted
+ * A period in which no other leader can be elected (§6.4.1). It relies on a quorum's promises and on clock drift within the configured bound.
+ * @param untilNanos the expiry on the leader's monotonic clock
+ * @param offsetNanos the wall clock minus the monotonic clock; if this changes, a clock has jumped or paused and the lease is void
  */
 public record Lease(long untilNanos, long offsetNanos) {
     /**
-     * Two clocks that are read one after the other, one of them in milliseconds, differ so much.
+     * The tolerance for reading two clocks in succession, one with millisecond resolution.
      */
     public static final long CLOCK_SLACK_NANOS = 20_000_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Whether it still holds at a moment that both clocks of the host show. */
+    /**
+     * Returns whether the lease is valid at these readings of the leader's clocks.
+     */
     public boolean holds(long nowNanos, long wallMillis) {
         return untilNanos - nowNanos > 0
                 && Math.abs(offset(nowNanos, wallMillis) - offsetNanos) <= CLOCK_SLACK_NANOS;

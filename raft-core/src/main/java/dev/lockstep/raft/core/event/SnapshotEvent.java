@@ -3,35 +3,47 @@ package dev.lockstep.raft.core.event;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 
-/** What can happen to a core concerning snapshots, each an {@link Event.Snapshots}. */
+/**
+ * A snapshot-related input, delivered in {@link Event.Snapshots}.
+ */
 public sealed interface SnapshotEvent {
-    /** Somebody wants a snapshot that holds all that was handed to the state machine until now. */
+    /**
+     * A snapshot of all entries dispatched so far is requested.
+     */
     record Wanted() implements SnapshotEvent {}
 
     /**
-     * The host's log comes near its bound: a snapshot is to be taken soon, and of the log nothing
-     * is to be kept behind it this time.
+     * The host's log is near its size limit. Requests a snapshot and a compaction that retains no tail.
      */
     record Crowded() implements SnapshotEvent {}
 
-    /** Answers {@link SnapshotTask.Take}: it is durable, name included. */
+    /**
+     * {@link SnapshotTask.Take} succeeded: the file and its name are durable.
+     */
     record Taken(SnapshotMeta meta) implements SnapshotEvent {}
 
-    /** Answers {@link SnapshotTask.Take}: there is none. */
+    /**
+     * {@link SnapshotTask.Take} failed.
+     */
     record Failed(SnapshotMeta meta) implements SnapshotEvent {}
 
-    /** Answers {@link SnapshotTask.StoreChunk}: so many bytes are taken, and more are to come. */
+    /**
+     * {@link SnapshotTask.StoreChunk} succeeded: this many bytes are stored, and more remain.
+     */
     record Stored(SnapshotId id, long bytes) implements SnapshotEvent {}
 
-    /** Answers the last {@link SnapshotTask.StoreChunk}: the file is whole and durable. */
+    /**
+     * The last {@link SnapshotTask.StoreChunk} succeeded: the file is complete and durable.
+     */
     record Received(SnapshotId id, SnapshotMeta meta) implements SnapshotEvent {}
 
-    /** Answers {@link SnapshotTask.StoreChunk}: what was fetched of it is dropped. */
+    /**
+     * {@link SnapshotTask.StoreChunk} failed, and the partial file was discarded.
+     */
     record Unusable(SnapshotId id) implements SnapshotEvent {}
 
     /**
-     * Answers the last {@link SnapshotTask.StoreChunk}: the file isn't what its name says, and is
-     * dropped.
+     * The downloaded file does not match its id, and was discarded.
      */
     record Damaged(SnapshotId id) implements SnapshotEvent {}
 }

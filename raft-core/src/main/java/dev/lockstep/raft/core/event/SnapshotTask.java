@@ -7,11 +7,15 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import org.jspecify.annotations.Nullable;
 
-/** What a core asks for concerning snapshots, each an {@link Effect.Snapshots}. */
+/**
+ * A snapshot-related action, emitted in {@link Effect.Snapshots}.
+ */
 public sealed interface SnapshotTask {
     void runOn(Runner runner);
 
-    /** One method for each kind. */
+    /**
+     * Has one method per task.
+     */
     interface Runner {
         void take(Take work);
 
@@ -27,10 +31,7 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Takes a snapshot of the state machine as it is behind every {@link Effect.Apply} before and
-     * none after, or, by reference, of what is beside it; then the state machine has made its own
-     * state durable first. Answered by {@link SnapshotEvent.Taken} once it is durable, or {@link
-     * SnapshotEvent.Failed}.
+     * Takes a snapshot that reflects every earlier {@link Effect.Apply} and no later one. A snapshot by reference omits the state, which the state machine first makes durable itself. The response is {@link SnapshotEvent.Taken} or {@link SnapshotEvent.Failed}.
      */
     record Take(SnapshotMeta meta) implements SnapshotTask {
         @Override
@@ -40,8 +41,7 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Puts the state of a durable snapshot in place of the state machine's, behind every {@link
-     * Effect.Apply} before and before every one after; answered by {@link Event.Applied}.
+     * Restores the state machine from a durable snapshot, in order with {@link Effect.Apply}. The response is {@link Event.Applied}.
      */
     record Restore(SnapshotMeta meta) implements SnapshotTask {
         @Override
@@ -51,9 +51,8 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Reads a part of the snapshot of a position and sends it, or that there is none such.
-     *
-     * @param wanted which file it must be; null when any of that position will do
+     * Sends a chunk of the snapshot at a position, or a response that it does not exist.
+     * @param wanted the required file, or null for any at that position
      */
     record SendChunk(
             ReplicaId to,
@@ -69,9 +68,7 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Writes the next part of a snapshot that is being fetched; at offset 0 begins anew. Answered
-     * by {@link SnapshotEvent.Stored}, by {@link SnapshotEvent.Received} once all of it is checked
-     * and durable, or {@link SnapshotEvent.Unusable}.
+     * Stores the next chunk of a download; offset 0 starts a new file. The response is {@link SnapshotEvent.Stored}, {@link SnapshotEvent.Received} once the file is verified and durable, {@link SnapshotEvent.Unusable} or {@link SnapshotEvent.Damaged}.
      */
     record StoreChunk(SnapshotId id, long offset, Payload bytes) implements SnapshotTask {
         @Override
@@ -80,7 +77,9 @@ public sealed interface SnapshotTask {
         }
     }
 
-    /** Deletes what was stored of a snapshot that isn't fetched any further. */
+    /**
+     * Deletes a partial download.
+     */
     record Abandon() implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
@@ -88,7 +87,9 @@ public sealed interface SnapshotTask {
         }
     }
 
-    /** Deletes the snapshot of a position. */
+    /**
+     * Deletes the snapshot at a position.
+     */
     record Drop(LogPosition position) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {

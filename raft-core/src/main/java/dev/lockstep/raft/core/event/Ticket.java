@@ -4,10 +4,9 @@ import dev.lockstep.raft.model.ReplicaId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose proposal or read it is.
- *
- * @param origin the replica that forwarded it; null when it was made on this host
- * @param id the number that the origin gave it
+ * Identifies a proposal or read.
+ * @param origin the replica that forwarded it, or null if it is local
+ * @param id the number that its origin assigned
  */
 public record Ticket(@Nullable ReplicaId origin, long id) {
     public static Ticket local(long id) {
