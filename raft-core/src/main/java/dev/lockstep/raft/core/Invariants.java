@@ -1,95 +1,120 @@
 package dev.lockstep.raft.core;
 
+import dev.lockstep.raft.core.log.CommitQueue;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.role.BootstrapRole;
+import dev.lockstep.raft.core.role.Follower;
+import dev.lockstep.raft.core.role.Leader;
+import dev.lockstep.raft.core.role.RaftState;
+import dev.lockstep.raft.core.role.RoleManager;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.ReplicaId;
 
 /**
- * Checks the core after every step when assertions are enabled: both the current state and its change since the previous step.
+ * Checks the core after every step when assertions are enabled: both the current state and its
+ * change since the previous step.
  */
 final class Invariants {
-    private final RaftCore core;
+    private final RaftState state;
+    private final RoleManager roles;
     private HardState hardStateBefore;
     private long committedBefore;
-    private long handedBefore;
+    private long dispatchedBefore;
 
-    Invariants(RaftCore core) {
-        this.core = core;
-        hardStateBefore = core.hardState();
+    Invariants(RaftState state, RoleManager roles) {
+        this.state = state;
+        this.roles = roles;
+        hardStateBefore = state.terms.hardState();
     }
 
-    /**
-     * Returns true or throws {@link AssertionError}.
-     */
+    /** Returns true or throws {@link AssertionError}. */
     boolean hold() {
         delta();
         order();
-        assert !core.repair.isNeeded()
-                        || core.behaviour() instanceof Follower
-                        || core.behaviour() instanceof FoundingRole
-                : core.self + " is " + core.role() + " with corrupt entries after " + core.repair.soundUpTo();
-        if (core.behaviour() instanceof Leader leader) {
+        assert !state.corrupt.exist()
+                        || roles.current() instanceof Follower
+                        || roles.current() instanceof BootstrapRole
+                : state.env.self()
+                        + " is "
+                        + roles.current().role()
+                        + " with corrupt entries after "
+                        + state.corrupt.intactUpTo();
+        if (roles.current() instanceof Leader leader) {
             leadership(leader);
         }
         return true;
     }
 
     private void delta() {
-        HardState hardState = core.hardState();
+        HardState hardState = state.terms.hardState();
         assert hardState.term() >= hardStateBefore.term()
                 : "term went back from " + hardStateBefore + " to " + hardState;
         assert hardState.term() > hardStateBefore.term()
                         || hardStateBefore.vote() == null
                         || hardStateBefore.vote().equals(hardState.vote())
                 : "vote changed within a term from " + hardStateBefore + " to " + hardState;
-        long committed = core.commits.committed();
+        long committed = state.commits.committed();
         assert committed >= committedBefore
                 : "commit went back from " + committedBefore + " to " + committed;
-        long handed = core.commits.handed();
-        assert handed >= handedBefore : "dispatched index went back from " + handedBefore + " to " + handed;
+        long handed = state.commits.dispatched();
+        assert handed >= dispatchedBefore
+                : "dispatched index went back from " + dispatchedBefore + " to " + handed;
         hardStateBefore = hardState;
         committedBefore = committed;
-        handedBefore = handed;
+        dispatchedBefore = handed;
     }
 
     private void order() {
-        CommitQueue commits = core.commits;
-        assert commits.applied() <= commits.handed()
-                : "applied " + commits.applied() + " of " + commits.handed();
-        assert commits.handed() <= commits.committed()
-                : "dispatched " + commits.handed() + " of " + commits.committed();
-        assert commits.committed() <= core.log.lastIndex()
-                : "committed " + commits.committed() + " of " + core.log.last();
-        assert core.disk.durableIndex() <= core.log.lastIndex()
-                : "durable " + core.disk.durableIndex() + " of " + core.log.last();
-        assert core.log.last().term() <= core.term()
-                : "last entry " + core.log.last() + " in term " + core.term();
+        CommitQueue commits = state.commits;
+        assert commits.applied() <= commits.dispatched()
+                : "applied " + commits.applied() + " of " + commits.dispatched();
+        assert commits.dispatched() <= commits.committed()
+                : "dispatched " + commits.dispatched() + " of " + commits.committed();
+        assert commits.committed() <= state.log.lastIndex()
+                : "committed " + commits.committed() + " of " + state.log.last();
+        assert state.disk.durableIndex() <= state.log.lastIndex()
+                : "durable " + state.disk.durableIndex() + " of " + state.log.last();
+        assert state.log.last().term() <= state.terms.current()
+                : "last entry " + state.log.last() + " in term " + state.terms.current();
     }
 
     private void leadership(Leader leader) {
-        assert core.self.equals(core.leader())
-                : core.self + " leads, but its known leader is " + core.leader();
-        assert core.self.equals(core.hardState().vote())
-                : core.self + " leads without its own vote: " + core.hardState();
-        assert core.log.last().term() == core.term() : "a leader's log ends at " + core.log.last();
-        assert !leader.isAsleep() || core.commits.committed() == core.log.lastIndex()
-                : core.self + " is quiescent with " + core.commits.committed() + " committed of " + core.log.last();
-        assert !leader.isAsleep() || leader.isIdle() : core.self + " is quiescent with pending work";
-        for (ReplicaId member : core.membership().replicas()) {
-            assert member.equals(core.self) || leader.followers().of(member) != null
+        assert state.env.self().equals(state.knownLeader.replica())
+                : state.env.self()
+                        + " leads, but its known leader is "
+                        + state.knownLeader.replica();
+        assert state.env.self().equals(state.terms.hardState().vote())
+                : state.env.self() + " leads without its own vote: " + state.terms.hardState();
+        assert state.log.last().term() == state.terms.current()
+                : "a leader's log ends at " + state.log.last();
+        assert !leader.isQuiescent() || state.commits.committed() == state.log.lastIndex()
+                : state.env.self()
+                        + " is quiescent with "
+                        + state.commits.committed()
+                        + " committed of "
+                        + state.log.last();
+        assert !leader.isQuiescent() || leader.isIdle()
+                : state.env.self() + " is quiescent with pending work";
+        for (ReplicaId member : state.configurations.membership().replicas()) {
+            assert member.equals(state.env.self()) || leader.followers().of(member) != null
                     : "member " + member + " is not tracked";
         }
         for (Progress follower : leader.followers()) {
             assert follower.matchHasNotGoneBack()
                     : follower.replica + " match went back to " + follower.match();
-            assert !leader.isAsleep()
-                            || follower.match() == core.log.lastIndex()
-                            || !core.isReachable(follower.replica.node())
-                    : core.self + " is quiescent while " + follower.replica + " is at " + follower.match();
+            assert !leader.isQuiescent()
+                            || follower.match() == state.log.lastIndex()
+                            || !state.env.isReachable(follower.replica.node())
+                    : state.env.self()
+                            + " is quiescent while "
+                            + follower.replica
+                            + " is at "
+                            + follower.match();
             assert follower.match() < follower.next()
                     : follower.replica + " match " + follower.match() + " next " + follower.next();
-            assert follower.next() <= core.log.lastIndex() + 1
-                    : follower.replica + " next " + follower.next() + " after " + core.log.last();
-            assert follower.inFlightMessages() <= core.options.maxInflightMessages()
+            assert follower.next() <= state.log.lastIndex() + 1
+                    : follower.replica + " next " + follower.next() + " after " + state.log.last();
+            assert follower.inFlightMessages() <= state.env.options().maxInflightMessages()
                     : follower.replica
                             + " has "
                             + follower.inFlightMessages()

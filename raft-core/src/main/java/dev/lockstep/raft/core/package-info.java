@@ -1,7 +1,10 @@
 /**
- * The Raft protocol as a pure state machine, with no thread, clock, I/O, lock, logger or unseeded randomness. This package dispatches events, on the group's core loop.
+ * The Raft protocol as a pure state machine, with no thread, clock, I/O, lock, logger or unseeded
+ * randomness. This package dispatches events, on the group's core loop.
  *
- * <p>Each sub-package uses only those before it: {@code event}, {@code state}, {@code log}, {@code progress}, {@code snapshot}, {@code replication}, {@code read}, {@code membership}, {@code election}, {@code divergence}, {@code role}. Section numbers refer to Ongaro's dissertation.
+ * <p>Each sub-package uses only those before it: {@code event}, {@code state}, {@code log}, {@code
+ * progress}, {@code snapshot}, {@code replication}, {@code read}, {@code membership}, {@code
+ * election}, {@code divergence}, {@code role}. Section numbers refer to Ongaro's dissertation.
  */
 @NullMarked
 package dev.lockstep.raft.core;

@@ -7,13 +7,16 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
- * Computes quorum values. A joint membership needs a majority of both voter sets (§4.3); learners never count.
+ * Computes quorum values. A joint membership needs a majority of both voter sets (§4.3); learners
+ * never count.
  */
 public final class Quorum {
     private Quorum() {}
 
     /**
-     * Returns the greatest value that a quorum has reached, such as a match index, heartbeat round or response time.
+     * Returns the greatest value that a quorum has reached, such as a match index, heartbeat round
+     * or response time.
+     *
      * @param reached the value of one voter; called for voters only
      */
     public static long reached(Membership membership, ToLongFunction<ReplicaId> reached) {

@@ -10,14 +10,10 @@ import org.jspecify.annotations.Nullable;
  * Counts the votes of one round. Each voter counts once, and only in the configured incarnation.
  */
 public final class VoteTally {
-    /**
-     * The state of a round.
-     */
+    /** The state of a round. */
     public enum Result {
         WON,
-        /**
-         * A quorum is no longer possible.
-         */
+        /** A quorum is no longer possible. */
         LOST,
         PENDING
     }
@@ -29,9 +25,7 @@ public final class VoteTally {
         this.membership = membership;
     }
 
-    /**
-     * Records a voter's first response; ignores duplicates and non-voters.
-     */
+    /** Records a voter's first response; ignores duplicates and non-voters. */
     public void record(ReplicaId voter, boolean granted) {
         if (membership.isVoter(voter)) {
             votes.putIfAbsent(voter, granted);

@@ -1,5 +1,6 @@
 /**
- * Quorum arithmetic: majorities, joint quorums and vote tallies. Pure code that runs on the caller's thread.
+ * Quorum arithmetic: majorities, joint quorums and vote tallies. Pure code that runs on the
+ * caller's thread.
  */
 @NullMarked
 package dev.lockstep.raft.quorum;

@@ -9,6 +9,7 @@ import static dev.lockstep.raft.core.CoreProbe.logFrom;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.role.Candidate;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.InstallSnapshot;
@@ -27,14 +28,14 @@ class CandidateTest {
     @Test
     void aGroupsFirstCandidateAsksAgainSoonTenTimesAndThenWaitsAsAnyOther() {
         CoreProbe probe = CoreProbe.follower(3, 4);
-        probe.core.become(Candidate.first(probe.core));
+        probe.core.roles.become(Candidate.first(probe.core.state, probe.core.roles));
         int soon = 0;
-        long wait = probe.core.behaviour().deadlineNanos() - probe.now();
+        long wait = probe.core.roles.current().deadlineNanos() - probe.now();
         while (wait < ELECTION_NANOS && soon < 100) {
             assertThat(wait).isBetween(HEARTBEAT_NANOS, 2 * HEARTBEAT_NANOS);
             probe.passTime(wait);
             assertThat(probe.core.role()).isEqualTo(Role.PRE_CANDIDATE);
-            wait = probe.core.behaviour().deadlineNanos() - probe.now();
+            wait = probe.core.roles.current().deadlineNanos() - probe.now();
             soon++;
         }
         assertThat(soon).isEqualTo(10);

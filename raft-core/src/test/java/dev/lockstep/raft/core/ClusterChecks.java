@@ -109,7 +109,7 @@ final class ClusterChecks {
      * The first to commit is the leader, whose configuration counts; of a joint one both halves.
      */
     private void heldByAQuorum(CoreServer server, LogPosition position) {
-        Membership membership = server.core.membership();
+        Membership membership = server.core.state.configurations.membership();
         heldByMajority(server, membership.voters(), position);
         if (membership.isJoint()) {
             heldByMajority(server, membership.outgoing(), position);
@@ -198,7 +198,7 @@ final class ClusterChecks {
         if (last.index() <= committed.size()) {
             return;
         }
-        Membership membership = server.core.membership();
+        Membership membership = server.core.state.configurations.membership();
         onFullDisks(server, membership.voters(), last);
         if (membership.isJoint()) {
             onFullDisks(server, membership.outgoing(), last);

@@ -59,7 +59,7 @@ class CommitQueueTest {
     }
 
     @Test
-    void handsOutNoMoreThanTheBoundUntilItIsApplied() {
+    void dispatchesNoMoreThanTheBoundUntilItIsApplied() {
         CoreProbe probe = CoreProbe.follower(applying(3), 3, new HardState(2, null));
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2, 2, 2, 2, 2), 7);
         assertThat(probe.applied()).containsExactly(1L, 2L, 3L);
@@ -73,7 +73,7 @@ class CommitQueueTest {
 
     /** It is wanted for sure, and soon. */
     @Test
-    void whatWaitsForTheStateMachineIsNotReadBackFromDisk() {
+    void whatWaitsForTheStateMachineIsNotLoadedFromDisk() {
         RaftOptions small = applying(3).with().cacheBytes(2 * ENTRY_BYTES).build();
         CoreProbe probe = CoreProbe.follower(small, 3, new HardState(2, null));
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2, 2, 2, 2, 2, 2, 2), 9);
@@ -104,7 +104,7 @@ class CommitQueueTest {
     }
 
     @Test
-    void whatIsUnansweredTakesItsRoomFromTheNextBatch() {
+    void whatIsUnansweredTakesItsSpaceFromTheNextBatch() {
         CoreProbe probe = CoreProbe.follower(applying(3), 3, new HardState(2, null));
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2, 2, 2, 2, 2), 2);
         assertThat(probe.applied()).containsExactly(1L, 2L);
@@ -183,11 +183,11 @@ class CommitQueueTest {
         CoreProbe probe = CoreProbe.follower(noCache, 3, new HardState(2, null));
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2), 3);
         probe.event(new Event.Applied(3));
-        assertThat(probe.core.log.caches(1)).as("applied, not durable").isTrue();
+        assertThat(probe.core.state.log.caches(1)).as("applied, not durable").isTrue();
         probe.sync();
-        assertThat(probe.core.log.caches(3)).isFalse();
+        assertThat(probe.core.state.log.caches(3)).isFalse();
         probe.append(2, 2, at(2, 3), logFrom(4, 2), 3);
         probe.sync();
-        assertThat(probe.core.log.caches(4)).as("durable, not applied").isTrue();
+        assertThat(probe.core.state.log.caches(4)).as("durable, not applied").isTrue();
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -294,7 +295,7 @@ final class CoreCluster {
         List<MembershipChange.Step> steps = new ArrayList<>();
         List<CoreServer> left = new ArrayList<>(servers);
         // While one is gone, to take another away may leave too few for ever; the operator knows.
-        Membership now = leader.core.membership();
+        Membership now = leader.core.state.configurations.membership();
         if (now.replicas().stream().anyMatch(this::isGone)) {
             left.removeIf(
                     server -> {
@@ -312,14 +313,14 @@ final class CoreCluster {
         long expected =
                 random.nextInt(4) > 0
                         ? MembershipChange.ANY
-                        : leader.core.configurations.current().index();
+                        : leader.core.state.configurations.current().index();
         leader.step(new Event.ChangeMembership(++clientIds, new MembershipChange(steps, expected)));
     }
 
     /** Mostly one that may be done. */
     private MembershipChange.Action likelyAction(CoreServer leader, NodeId node) {
         MembershipChange.Action[] all = MembershipChange.Action.values();
-        Membership now = leader.core.membership();
+        Membership now = leader.core.state.configurations.membership();
         ReplicaId member = now.on(node);
         if (random.nextInt(6) == 0) {
             return all[random.nextInt(all.length)];
@@ -329,7 +330,7 @@ final class CoreCluster {
             return random.nextInt(4) == 0
                     ? MembershipChange.Action.ADD_LEARNER
                     : MembershipChange.Action.ADD_VOTER;
-        } else if (leader.core.outsiders.on(node, now) != null) {
+        } else if (leader.core.state.nonMembers.on(node, now) != null) {
             return MembershipChange.Action.REPLACE;
         } else if (now.learners().contains(member)) {
             return random.nextBoolean()
@@ -374,8 +375,8 @@ final class CoreCluster {
         List<Membership> all = new ArrayList<>();
         for (CoreServer server : servers) {
             all.addAll(server.disk.memberships());
-            if (server.isUp() && !server.core.configurations.isEmpty()) {
-                Configurations.At current = server.core.configurations.current();
+            if (server.isUp() && !server.core.state.configurations.isEmpty()) {
+                Configurations.At current = server.core.state.configurations.current();
                 if (current.index() > 0 || current.membership().contains(server.id)) {
                     all.add(current.membership());
                 }
@@ -534,9 +535,10 @@ final class CoreCluster {
                                                         + " applied "
                                                         + s.core.appliedIndex()
                                                         + " "
-                                                        + (s.core.configurations.isEmpty()
+                                                        + (s.core.state.configurations.isEmpty()
                                                                 ? "no founding"
-                                                                : s.core.membership()))
+                                                                : s.core.state.configurations
+                                                                        .membership()))
                                 .toList());
     }
 
@@ -546,7 +548,7 @@ final class CoreCluster {
         if (leaders.isEmpty()) {
             return false;
         }
-        Membership membership = leaders.get(0).core.membership();
+        Membership membership = leaders.get(0).core.state.configurations.membership();
         return servers.stream()
                 .filter(server -> membership.contains(server.id))
                 .allMatch(server -> server.core.appliedIndex() >= index);

@@ -78,7 +78,7 @@ class CoreClusterTest {
 
     /** Nobody else has founded it, but others hold it. */
     @Test
-    void aSoleFounderThatLosesItsDirectoryFoundsNothingAnew() {
+    void aSoleInitialVoterThatLosesItsDirectoryBootstrapsNothingAgain() {
         for (long seed = first(); seed <= last(LONG ? 300 : 100); seed++) {
             CoreCluster cluster = new CoreCluster(seed, 1, 3);
             cluster.wipesFounder = true;
@@ -122,7 +122,7 @@ class CoreClusterTest {
 
     /** Whose log begins behind a snapshot that is gone is the member that it was. */
     @Test
-    void whereSnapshotsRotEveryPromiseIsKeptAndEveryStateComesBack() {
+    void whereSnapshotsAreCorruptedEveryPromiseIsKeptAndEveryStateComesBack() {
         long lost = 0;
         for (long seed = first(); seed <= last(LONG ? 900 : 600); seed++) {
             List<Integer> witnesses = seed % 4 == 0 ? List.of(3) : List.of();

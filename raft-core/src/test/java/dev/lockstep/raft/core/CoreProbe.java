@@ -33,8 +33,8 @@ import java.util.UUID;
  * Drives one core, server 1 of a group, as the runtime does, but disk and time stand still until
  * told otherwise. What left it is taken out by {@link #sent} and {@link #effects}.
  */
-final class CoreProbe implements Effect.Runner {
-    static final RaftOptions OPTIONS =
+public final class CoreProbe implements Effect.Runner {
+    public static final RaftOptions OPTIONS =
             RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(5)).build();
     static final long ELECTION_NANOS = OPTIONS.electionTimeout().toNanos();
     static final long HEARTBEAT_NANOS = OPTIONS.heartbeatInterval().toNanos();
@@ -66,15 +66,15 @@ final class CoreProbe implements Effect.Runner {
         core.drainEffects(this);
     }
 
-    static ReplicaId id(int server) {
+    public static ReplicaId id(int server) {
         return new ReplicaId(NodeId.of("n" + server), new UUID(0xAB, server));
     }
 
-    static ReplicaId witness(int server) {
+    public static ReplicaId witness(int server) {
         return new ReplicaId(NodeId.of("n" + server), new UUID(0x8000, server));
     }
 
-    static List<ReplicaId> members(int servers) {
+    public static List<ReplicaId> members(int servers) {
         List<ReplicaId> ids = new ArrayList<>();
         for (int i = 1; i <= servers; i++) {
             ids.add(id(i));
@@ -82,12 +82,12 @@ final class CoreProbe implements Effect.Runner {
         return ids;
     }
 
-    static Entry entry(long term, long index) {
+    public static Entry entry(long term, long index) {
         return new Entry(term, index, EntryKind.COMMAND, 0, Payload.of(term * 1_000 + index));
     }
 
     /** A log whose entries have these terms. */
-    static List<Entry> log(long... terms) {
+    public static List<Entry> log(long... terms) {
         return logFrom(1, terms);
     }
 
@@ -99,7 +99,7 @@ final class CoreProbe implements Effect.Runner {
         return entries;
     }
 
-    static LogPosition at(long term, long index) {
+    public static LogPosition at(long term, long index) {
         return index == 0 ? LogPosition.ZERO : new LogPosition(term, index);
     }
 
@@ -139,7 +139,7 @@ final class CoreProbe implements Effect.Runner {
         return new CoreProbe(founders, new SimDisk(founding(founders), hardState, log), OPTIONS);
     }
 
-    static Entry configuration(long term, long index, Membership membership) {
+    public static Entry configuration(long term, long index, Membership membership) {
         return new Entry(
                 term, index, EntryKind.CONFIGURATION, 0, MembershipFormat.encode(membership));
     }

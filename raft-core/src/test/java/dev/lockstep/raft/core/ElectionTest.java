@@ -142,7 +142,7 @@ class ElectionTest {
     }
 
     @Test
-    void whoHearsItsLeaderIgnoresACampaign() {
+    void aReplicaThatHearsItsLeaderIgnoresACampaign() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.receive(2, new Heartbeat(4, 0, 1));
         probe.sent();

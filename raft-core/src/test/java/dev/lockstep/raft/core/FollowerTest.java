@@ -92,7 +92,7 @@ class FollowerTest {
 
     /** Committed entries are never dropped, whoever says so. */
     @Test
-    void whoIsToldToDropWhatIsCommittedStopsAndTakesNothing() {
+    void aReplicaThatIsToldToDropWhatIsCommittedStopsAndTakesNothing() {
         Driven follower = follower(2, List.of(new LogPosition(2, 1)), 3);
         follower.receive(Driven.N2, new AppendEntries(2, new LogPosition(2, 3), List.of(), 3));
         follower.drain();
@@ -104,7 +104,8 @@ class FollowerTest {
         follower.receive(Driven.N3, new AppendEntries(3, new LogPosition(2, 2), other, 5));
         List<Effect> effects = follower.drain();
         assertThat(follower.core.fault().code()).isEqualTo(Fault.Code.BUG);
-        assertThat(follower.core.fault().message()).contains("from 3 on, of which 3 are committed");
+        assertThat(follower.core.fault().message())
+                .contains("from index 3, but its commit index is 3");
         assertThat(follower.core.last()).isEqualTo(new LogPosition(2, 3));
         assertThat(follower.core.commitIndex()).isEqualTo(3);
         assertThat(effects).hasOnlyElementsOfType(Effect.Halt.class);

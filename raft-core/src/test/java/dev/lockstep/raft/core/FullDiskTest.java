@@ -52,7 +52,7 @@ class FullDiskTest {
     }
 
     @Test
-    void aFullLeaderHandsOverToAVoterWithRoom() {
+    void aFullLeaderHandsOverToAVoterWithSpace() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.syncAll();
         HeartbeatReply full =
@@ -190,7 +190,7 @@ class FullDiskTest {
     }
 
     @Test
-    void aPromiseOfTheBatchThatIsRefusedIsNotSentAndTheFoundingIsWrittenAgain() {
+    void aPromiseOfTheBatchThatIsRefusedIsNotSentAndTheBootstrapIsWrittenAgain() {
         CoreProbe voter = CoreProbe.follower(3, 4, 4);
         voter.passTime(2 * CoreProbe.OPTIONS.electionTimeout().toNanos());
         voter.syncAll();

@@ -70,7 +70,7 @@ class HealthTest {
     }
 
     @Test
-    void whoHasStalledForHalfAnElectionTimeoutIsNoSuccessor() {
+    void aReplicaThatHasStalledForHalfAnElectionTimeoutIsNoSuccessor() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.syncAll();
         leader.propose(1); // never synced

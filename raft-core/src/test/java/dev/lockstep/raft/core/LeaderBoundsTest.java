@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.read.ReadQueue;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
@@ -95,7 +96,7 @@ class LeaderBoundsTest {
 
     /** What predecessors left was never counted as this leader's. */
     @Test
-    void committedEntriesOfEarlierTermsMakeNoRoom() {
+    void committedEntriesOfEarlierTermsMakeNoSpace() {
         RaftOptions options = CoreProbe.OPTIONS.with().maxUncommittedBytes(2 * WEIGHT).build();
         CoreProbe leader = CoreProbe.leader(options, 3, 5, 1, 1, 2);
         leader.receive(2, new AppendAccepted(5, 4));
@@ -107,7 +108,7 @@ class LeaderBoundsTest {
     }
 
     @Test
-    void entriesReadBackFillAnAppendToTheByteAndNotBeyond() {
+    void entriesLoadedFillAnAppendToTheByteAndNotBeyond() {
         int weight = entry(1, 1).weightBytes();
         for (int slack : new int[] {-1, 0, 1}) {
             RaftOptions options =
@@ -123,7 +124,7 @@ class LeaderBoundsTest {
     }
 
     @Test
-    void whoIsUpToDateIsProbedWithAnEmptyAppend() {
+    void aReplicaThatIsUpToDateIsProbedWithAnEmptyAppend() {
         CoreProbe leader = CoreProbe.leader(3, 5);
         leader.receive(2, new AppendAccepted(5, 1));
         leader.event(new Event.Connected(id(2).node()));
@@ -134,24 +135,24 @@ class LeaderBoundsTest {
     @Test
     void moreReadsThanMayWaitAreRefusedAtOnce() {
         CoreProbe leader = CoreProbe.leader(3, 5);
-        for (int i = 0; i < ReadQueue.MOST_WAITING; i++) {
+        for (int i = 0; i < ReadQueue.MAX_WAITING; i++) {
             leader.step(new Event.Read(i));
         }
         leader.drain();
         assertThat(leader.effects(Effect.ReadRefused.class)).isEmpty();
-        leader.read(ReadQueue.MOST_WAITING);
+        leader.read(ReadQueue.MAX_WAITING);
         assertThat(leader.effects(Effect.ReadRefused.class))
-                .containsExactly(new Effect.ReadRefused(ReadQueue.MOST_WAITING));
+                .containsExactly(new Effect.ReadRefused(ReadQueue.MAX_WAITING));
     }
 
     @Test
     void roundsThatWaitCountAsReadsThatWait() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.read(0);
-        for (int i = 1; i < ReadQueue.MOST_WAITING; i++) {
+        for (int i = 1; i < ReadQueue.MAX_WAITING; i++) {
             leader.step(new Event.Read(i));
         }
-        leader.step(new Event.Read(ReadQueue.MOST_WAITING));
+        leader.step(new Event.Read(ReadQueue.MAX_WAITING));
         leader.drain();
         assertThat(leader.effects(Effect.ReadRefused.class)).hasSize(1);
     }
@@ -187,8 +188,8 @@ class LeaderBoundsTest {
         alone.event(new Event.Transfer(2, id(7).node()));
         List<Effect.TransferAborted> aborted = alone.effects(Effect.TransferAborted.class);
         assertThat(aborted).hasSize(2);
-        assertThat(aborted.get(0).reason()).startsWith("no other voter was heard");
-        assertThat(aborted.get(1).reason()).startsWith("n7 is no other voter");
+        assertThat(aborted.get(0).reason()).startsWith("no other voter responded");
+        assertThat(aborted.get(1).reason()).startsWith("n7 is not another voter");
     }
 
     /** A candidate of the term can't tell what is committed; who asks it, asks another then. */

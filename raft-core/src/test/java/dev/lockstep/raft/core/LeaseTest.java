@@ -143,7 +143,7 @@ class LeaseTest {
     }
 
     @Test
-    void whoAskedAnotherToCampaignHasNoLeaseForTheRestOfItsTerm() {
+    void aReplicaThatAskedAnotherToCampaignHasNoLeaseForTheRestOfItsTerm() {
         CoreProbe leader = leader(3);
         leader.receive(2, new HeartbeatReply(5, beat(leader), E));
         assertThat(readsByLease(leader)).isTrue();
@@ -389,7 +389,7 @@ class LeaseTest {
     }
 
     @Test
-    void whoPromisedItsVoteSleepsUntilThatIsOver() {
+    void aReplicaThatPromisedItsVoteSleepsUntilThatIsOver() {
         RaftOptions quicker =
                 RaftOptions.defaults()
                         .with()

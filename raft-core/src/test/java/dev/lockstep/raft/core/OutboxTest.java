@@ -47,7 +47,7 @@ class OutboxTest {
     }
 
     @Test
-    void committedEntriesAreHandedOutOnceThoughTheRunnerThrowsBehindThem() {
+    void committedEntriesAreDispatchedOnceThoughTheRunnerThrowsAfterThem() {
         hearLeader();
         IllegalStateException failure = new IllegalStateException("a listener");
         assertThatThrownBy(
@@ -84,7 +84,7 @@ class OutboxTest {
     }
 
     @Test
-    void aHaltInADrainIsToldAndNothingBehindItLeaves() {
+    void aHaltInADrainIsToldAndNothingAfterItLeaves() {
         Fault fault = new Fault(Fault.Code.BUG, "a test");
         hearLeader();
         drain(

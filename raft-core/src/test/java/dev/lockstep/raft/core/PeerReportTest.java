@@ -44,7 +44,7 @@ class PeerReportTest {
     }
 
     @Test
-    void whoDoesNotLeadTellsOfNobody() {
+    void aReplicaThatDoesNotLeadTellsOfNobody() {
         assertThat(n1.core.peers(0)).isEmpty();
         assertThat(n1.core.uncommittedBytes()).isZero();
     }
@@ -78,7 +78,7 @@ class PeerReportTest {
     }
 
     @Test
-    void whoHasAnsweredNothingIsProbedAndItsLagBeyondTheMemoryIsNotKnownInBytes() {
+    void aReplicaThatHasAnsweredNothingIsProbedAndItsLagBeyondTheMemoryIsNotKnownInBytes() {
         leadAndPropose();
         n1.step(new Event.Disconnected(Driven.N3.node()));
 
@@ -106,7 +106,7 @@ class PeerReportTest {
     }
 
     @Test
-    void whoNeedsWhatTheLogDoesNotHoldAnyMoreIsAtTheSnapshot() {
+    void aReplicaThatNeedsWhatTheLogDoesNotHoldAnyMoreIsAtTheSnapshot() {
         SnapshotMeta snapshot =
                 new SnapshotMeta(
                         new LogPosition(1, 10),

@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 /** What a finished write attests: only in its term, and only what the log still holds. */
 class PersistTokenTest {
     @Test
-    void aTokenOfAnEarlierTermAttestsNothing() {
+    void aTokenOfAnEarlierTermConfirmsNothing() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.append(2, 4, at(0, 0), logFrom(1, 4, 4), 0);
         probe.receive(3, new Heartbeat(5, 0, 1));
         probe.sync();
-        assertThat(probe.core.disk.durableIndex()).isZero();
+        assertThat(probe.core.state.disk.durableIndex()).isZero();
         probe.sync();
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(2);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(2);
     }
 
     /** The same position came, went, and came again: the first write knows nothing of the last. */
@@ -33,15 +33,15 @@ class PersistTokenTest {
         probe.append(2, 6, at(1, 1), logFrom(2, 3), 0);
         assertThat(probe.core.last()).isEqualTo(at(3, 2));
         probe.event(new Event.Persisted(first));
-        assertThat(probe.core.disk.durableIndex()).isZero();
+        assertThat(probe.core.state.disk.durableIndex()).isZero();
     }
 
     @Test
-    void everyTermAttestsTheWholeLogAnew() {
+    void everyTermConfirmsTheWholeLogAgain() {
         CoreProbe probe = CoreProbe.follower(3, 4, 1, 2, 2);
-        assertThat(probe.core.disk.durableIndex()).isZero();
+        assertThat(probe.core.state.disk.durableIndex()).isZero();
         probe.append(2, 5, at(2, 3), List.of(), 0);
         probe.sync();
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(3);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(3);
     }
 }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.read.ReadQueue;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -47,7 +48,7 @@ class ReadTest {
     }
 
     @Test
-    void aReadNeedsARoundThatLeftAfterIt() {
+    void aReadNeedsARoundSentAfterIt() {
         CoreProbe probe = CoreProbe.settledLeader(5, 5);
         probe.read(1);
         long first = round(probe);
@@ -194,7 +195,7 @@ class ReadTest {
     }
 
     @Test
-    void whoDoesNotLeadRefusesToAnswerForTheLeader() {
+    void aReplicaThatDoesNotLeadRefusesToAnswerForTheLeader() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.receive(2, new Heartbeat(4, 0, 0));
         probe.receive(3, new RequestReadIndex(4, 5));

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.FoundingState;
@@ -89,7 +90,7 @@ class ReconfigurationTest {
     }
 
     private static Membership membership(CoreProbe probe) {
-        return probe.core.membership();
+        return probe.core.state.configurations.membership();
     }
 
     private static List<Effect.ChangeDone> done(CoreProbe probe) {
@@ -121,13 +122,13 @@ class ReconfigurationTest {
 
     /** Its directory may have been emptied since, and another incarnation lives there. */
     @Test
-    void whoWasHeardLongAgoIsAddedOnlyOnceItHasAnsweredAgain() {
+    void aReplicaThatWasHeardLongAgoIsAddedOnlyOnceItHasAnsweredAgain() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         ReplicaId gone = new ReplicaId(id(4).node(), new UUID(7, 7));
         heard(leader, 3, gone);
         rounds(leader, 20, 2, 3);
         leader.sent();
-        assertThat(refusal(leader, change().addLearner("n4"))).contains("it is asked now");
+        assertThat(refusal(leader, change().addLearner("n4"))).contains("is querying it now");
         assertThat(leader.sent(FoundingState.class)).hasSize(1);
         heard(leader, 3, id(4));
         ask(leader, 1, change().addLearner("n4"));
@@ -163,7 +164,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoDoesNotLeadChangesNothing() {
+    void aReplicaThatDoesNotLeadChangesNothing() {
         CoreProbe follower = CoreProbe.follower(3, 4);
         assertThat(refusal(follower, change().remove("n3"))).contains("does not lead");
         follower.campaign();
@@ -174,11 +175,11 @@ class ReconfigurationTest {
     void aChangeOfAnotherConfigurationThanTheExpectedIsRefused() {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         assertThat(refusal(leader, change().remove("n4").expecting(7)))
-                .contains("index 0, not of 7");
+                .contains("index 0, not the expected 7");
         ask(leader, 1, change().remove("n4").expecting(0));
         accept(leader, 2, 2, 3);
         assertThat(refusal(leader, change().remove("n3").expecting(0)))
-                .contains("index 2, not of 0");
+                .contains("index 2, not the expected 0");
         ask(leader, 2, change().remove("n3").expecting(2));
         assertThat(membership(leader)).isEqualTo(voters(1, 2));
     }
@@ -189,13 +190,13 @@ class ReconfigurationTest {
         heard(leader, 3, id(4));
         assertThat(refusal(leader, change().addVoter("n2"))).contains("n2/").contains("already");
         assertThat(refusal(leader, change().addLearner("n2"))).contains("already");
-        assertThat(refusal(leader, change().remove("n9"))).contains("n9 is no member");
-        assertThat(refusal(leader, change().promote("n2"))).contains("no learner");
-        assertThat(refusal(leader, change().demote("n4"))).contains("no voter");
-        assertThat(refusal(leader, change().replace("n4"))).contains("no member");
-        assertThat(refusal(leader, change().addVoter("n9"))).contains("its host must be up");
+        assertThat(refusal(leader, change().remove("n9"))).contains("n9 is not a member");
+        assertThat(refusal(leader, change().promote("n2"))).contains("not a learner");
+        assertThat(refusal(leader, change().demote("n4"))).contains("not a voter");
+        assertThat(refusal(leader, change().replace("n4"))).contains("not a member");
+        assertThat(refusal(leader, change().addVoter("n9"))).contains("its host must be running");
         assertThat(refusal(leader, change().remove("n1").remove("n2").remove("n3")))
-                .contains("nobody would be left");
+                .contains("would leave no voters");
         assertThat(leader.core.last()).isEqualTo(at(5, 1));
     }
 
@@ -217,7 +218,7 @@ class ReconfigurationTest {
         rounds(leader, 5, 2, 3, 4);
         String reason =
                 refusal(leader, change().remove("n1").remove("n2").promote("n3").promote("n4"));
-        assertThat(reason).contains("none of the present voters");
+        assertThat(reason).contains("none of the current voters");
         assertThat(membership(leader).voters()).isEqualTo(ids(1, 2));
     }
 
@@ -257,7 +258,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoWasLeftOutIsServedUntilItKnowsAndThenNoLonger() {
+    void aReplicaThatWasLeftOutIsServedUntilItKnowsAndThenNoLonger() {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         leader.sent();
         ask(leader, 1, change().remove("n4"));
@@ -273,7 +274,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoWasLeftOutAndIsSilentIsGivenUpAfterAnElectionTimeout() {
+    void aReplicaThatWasLeftOutAndIsSilentIsGivenUpAfterAnElectionTimeout() {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         ask(leader, 1, change().remove("n4"));
         accept(leader, 2, 2, 3);
@@ -285,11 +286,11 @@ class ReconfigurationTest {
     }
 
     private static boolean isFollowed(CoreProbe leader, int server) {
-        return ((Leader) leader.core.behaviour()).followers().of(id(server)) != null;
+        return ((Leader) leader.core.roles.current()).followers().of(id(server)) != null;
     }
 
     @Test
-    void whoWasLeftOutAndIsSilentIsServedForJustAnElectionTimeout() {
+    void aReplicaThatWasLeftOutAndIsSilentIsServedForJustAnElectionTimeout() {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         ask(leader, 1, change().remove("n4"));
         accept(leader, 2, 2, 3);
@@ -301,7 +302,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoWasLeftOutIsLetGoThoughTheNextChangeIsNotCommitted() {
+    void aReplicaThatWasLeftOutIsLetGoThoughTheNextChangeIsNotCommitted() {
         CoreProbe leader = CoreProbe.settledLeader(5, 5);
         ask(leader, 1, change().remove("n5"));
         accept(leader, 2, 2, 3, 4, 5);
@@ -318,7 +319,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoeverWasLeftOutWhileAnotherIsLeavingIsLetGoToo() {
+    void aReplicaThatWasLeftOutWhileAnotherIsLeavingIsLetGoToo() {
         CoreProbe leader = CoreProbe.settledLeader(5, 5);
         ask(leader, 1, change().remove("n5"));
         accept(leader, 2, 2, 3, 4);
@@ -330,7 +331,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoWasLeftOutAndComesBackAtOnceIsFollowedFurther() {
+    void aReplicaThatWasLeftOutAndComesBackAtOnceIsFollowedFurther() {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         ask(leader, 1, change().remove("n4"));
         accept(leader, 2, 2, 3);
@@ -342,7 +343,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoWasRemovedWhileItWasAwayIsAskedSoThatItCanComeBack() {
+    void aReplicaThatWasRemovedWhileItWasAwayIsAskedSoThatItCanComeBack() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         ask(leader, 1, change().remove("n3"));
         accept(leader, 2, 2);
@@ -516,7 +517,7 @@ class ReconfigurationTest {
         assertThat(leader.core.role()).isEqualTo(Role.FOLLOWER);
         assertThat(leader.sent(TimeoutNow.class)).containsExactly(new TimeoutNow(5));
         leader.passTime(5 * ELECTION_NANOS);
-        assertThat(leader.core.role()).as("it has no vote").isEqualTo(Role.FOLLOWER);
+        assertThat(leader.core.role()).as("replica has no vote").isEqualTo(Role.FOLLOWER);
         assertThat(leader.core.term()).isEqualTo(5);
     }
 
@@ -560,7 +561,7 @@ class ReconfigurationTest {
         assertThat(leader.core.role()).isEqualTo(Role.LEADER);
         leader.propose(8);
         assertThat(leader.effects(Effect.Refused.class)).hasSize(1);
-        assertThat(refusal(leader, change().remove("n3"))).contains("handed over");
+        assertThat(refusal(leader, change().remove("n3"))).contains("being transferred");
         accept(leader, 3, 2, 3);
         assertThat(leader.core.role()).isEqualTo(Role.FOLLOWER);
         assertThat(leader.core.commitIndex()).isEqualTo(3);
@@ -680,7 +681,7 @@ class ReconfigurationTest {
         heard(leader, 3, id(4));
         ask(leader, 1, change().addLearner("n4"));
         accept(leader, 2, 2, 3);
-        assertThat(refusal(leader, change().promote("n4"))).contains("hasn't caught up");
+        assertThat(refusal(leader, change().promote("n4"))).contains("has not caught up");
         rounds(leader, 10, 2, 3, 4);
         assertThat(membership(leader).learners()).isEqualTo(ids(4));
         ask(leader, 2, change().promote("n4"));
@@ -707,7 +708,7 @@ class ReconfigurationTest {
         accept(leader, 2, 2, 3);
         rounds(leader, 3, 2, 3, 4);
         leader.event(new Event.Transfer(9, null));
-        assertThat(refusal(leader, change().remove("n3"))).contains("handed over");
+        assertThat(refusal(leader, change().remove("n3"))).contains("being transferred");
         rounds(leader, 3, 2, 3, 4);
         assertThat(membership(leader).voters()).isEqualTo(ids(1, 2, 3));
     }
@@ -921,7 +922,7 @@ class ReconfigurationTest {
         CoreProbe leader = CoreProbe.settledLeader(4, 5);
         ask(leader, 1, change().remove("n4"));
         accept(leader, 2, 2, 3);
-        assertThat(refusal(leader, change().addVoter("n4"))).contains("was heard");
+        assertThat(refusal(leader, change().addVoter("n4"))).contains("has contacted the leader");
         leader.receive(4, new RequestPreVote(6, at(5, 1)));
         ask(leader, 2, change().addVoter("n4"));
         assertThat(membership(leader).joining()).isEqualTo(ids(4));
@@ -947,7 +948,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void whoLivesOnTheNodeOfAMemberIsWarnedUntilItIsTheMember() {
+    void aReplicaThatLivesOnTheNodeOfAMemberIsWarnedUntilItIsTheMember() {
         ReplicaId former = new ReplicaId(id(1).node(), new UUID(0xCD, 1));
         Membership before = Membership.ofVoters(List.of(former, id(2), id(3)));
         Membership after = new Membership(ids(2, 3), List.of(), ids(1), ids(1));
@@ -966,7 +967,7 @@ class ReconfigurationTest {
 
     /** It may know nobody who has joined since the founding (simulation, seed 64). */
     @Test
-    void whoIsNoMemberTellsTheLeaderToo() {
+    void aReplicaThatIsNoMemberTellsTheLeaderToo() {
         CoreProbe outsider =
                 CoreProbe.with(
                         3, new HardState(4, null), List.of(configuration(4, 1, voters(2, 3))));
@@ -995,7 +996,7 @@ class ReconfigurationTest {
     }
 
     @Test
-    void anOutsiderIsNotTakenForTheMemberWhoseHeartbeatItGets() {
+    void aNonMemberIsNotTakenForTheMemberWhoseHeartbeatItGets() {
         CoreProbe outsider =
                 CoreProbe.with(
                         3, new HardState(4, null), List.of(configuration(4, 1, voters(2, 3))));

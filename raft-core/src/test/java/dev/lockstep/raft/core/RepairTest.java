@@ -114,7 +114,7 @@ class RepairTest {
     }
 
     @Test
-    void itAcknowledgesCommitsAndAppliesOnlyWhatIsBeforeTheDamage() {
+    void itAcknowledgesCommitsAndAppliesOnlyWhatIsBeforeTheCorruption() {
         List<Effect> effects = append(TERM, at(2, 6), 6, entry(TERM, 7));
         assertThat(acknowledged(effects)).isEqualTo(1);
         assertThat(driven.core.last()).isEqualTo(at(TERM, 7));
@@ -169,7 +169,7 @@ class RepairTest {
     }
 
     @Test
-    void aConfigurationThatWasDamagedIsInForceAgain() {
+    void aConfigurationThatWasCorruptIsInForceAgain() {
         ReplicaId added = new ReplicaId(Driven.N3.node(), new UUID(4, 4));
         Membership next = Membership.ofVoters(List.of(Driven.N1, Driven.N2, added));
         receive(
@@ -184,7 +184,7 @@ class RepairTest {
     }
 
     @Test
-    void onlyALeaderOfALaterTermRemovesWhatIsDamaged() {
+    void onlyALeaderOfALaterTermRemovesWhatIsCorrupt() {
         append(TERM, at(1, 1), 1, entry(1, 2), entry(TERM, 3));
         assertThat(driven.core.last()).isEqualTo(at(TERM, 3));
         List<Effect> effects = receive(Driven.N2, new EntryCopy(entry(1, 2)));
@@ -195,7 +195,7 @@ class RepairTest {
     }
 
     @Test
-    void aSnapshotStandsForWhatNobodyHasInItsLogAnyMore() {
+    void aSnapshotCoversWhatNobodyHasInItsLogAnyMore() {
         List<Effect> effects =
                 receive(Driven.N2, new InstallSnapshot(TERM, at(2, 4), 4, Driven.N2));
         assertThat(Driven.sent(FetchSnapshot.class, Driven.N2, effects)).hasSize(1);
@@ -236,7 +236,7 @@ class RepairTest {
     }
 
     @Test
-    void aLeaderThatFindsDamageStepsDownAndSaysSo() {
+    void aLeaderThatFindsCorruptionStepsDownAndSaysSo() {
         Driven leader = new Driven(RaftOptions.defaults(), 1, List.of(at(1, 1)), 5);
         leader.lead();
         leader.drain();

@@ -196,13 +196,13 @@ class ReplicationTest {
         probe.syncAll();
         probe.append(3, 5, at(4, 1), logFrom(2, 5), 0);
         assertThat(probe.core.fault().code()).isEqualTo(Fault.Code.BUG);
-        assertThat(probe.core.fault().message()).contains("2 are committed");
+        assertThat(probe.core.fault().message()).contains("commit index is 2");
         assertThat(probe.core.last()).isEqualTo(at(4, 2));
         assertThat(probe.unsynced()).as("writes of a halted replica").isZero();
     }
 
     @Test
-    void anAcknowledgementThatAnotherTermOvertookIsNotMadeAnew() {
+    void anAcknowledgementThatAnotherTermOvertookIsNotMadeAgain() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.step(new Event.Received(id(2), new AppendEntries(4, at(0, 0), logFrom(1, 4), 0)));
         probe.step(new Event.Received(id(3), new Heartbeat(5, 0, 1)));
@@ -214,27 +214,27 @@ class ReplicationTest {
     // ---- tokens ----
 
     @Test
-    void persistedAfterATruncationAttestsNothingOfWhatWasDropped() {
+    void persistedAfterATruncationConfirmsNothingOfWhatWasDropped() {
         CoreProbe probe = CoreProbe.follower(3, 4);
         probe.append(2, 4, at(0, 0), logFrom(1, 4, 4, 4), 0);
         PersistToken stale = probe.syncSilently();
         probe.append(3, 5, at(4, 1), logFrom(2, 5, 5), 0);
         probe.event(new Event.Persisted(stale));
-        assertThat(probe.core.disk.durableIndex()).isZero();
+        assertThat(probe.core.state.disk.durableIndex()).isZero();
         probe.sync();
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(3);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(3);
     }
 
     @Test
-    void persistedAfterATruncationInTheSameTermAttestsNothingOfItEither() {
+    void persistedAfterATruncationInTheSameTermConfirmsNothingOfItEither() {
         CoreProbe probe = CoreProbe.follower(3, 4, 4, 4, 4);
         probe.receive(3, new Heartbeat(5, 0, 1)); // the term's first write attests the whole log
         probe.append(3, 5, at(4, 1), logFrom(2, 5, 5), 0);
         PersistToken ofOldTail = probe.sync();
         assertThat(ofOldTail).isEqualTo(new PersistToken(5, at(4, 3)));
-        assertThat(probe.core.disk.durableIndex()).isLessThanOrEqualTo(1);
+        assertThat(probe.core.state.disk.durableIndex()).isLessThanOrEqualTo(1);
         probe.sync();
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(3);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(3);
     }
 
     @Test
@@ -251,11 +251,11 @@ class ReplicationTest {
         assertThat(probe.core.role()).isEqualTo(Role.LEADER);
         assertThat(probe.core.last()).isEqualTo(at(7, 3));
         probe.receive(2, new AppendAccepted(7, 3));
-        long before = probe.core.disk.durableIndex();
+        long before = probe.core.state.disk.durableIndex();
         probe.event(new Event.Persisted(ofTerm5));
         probe.event(new Event.Persisted(new PersistToken(5, at(6, 2))));
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(before);
-        assertThat(probe.core.disk.durableIndex()).isLessThan(3);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(before);
+        assertThat(probe.core.state.disk.durableIndex()).isLessThan(3);
     }
 
     @Test
@@ -269,7 +269,7 @@ class ReplicationTest {
         probe.syncSilently();
         PersistToken last = probe.syncSilently();
         probe.event(new Event.Persisted(last));
-        assertThat(probe.core.disk.durableIndex()).isEqualTo(4);
+        assertThat(probe.core.state.disk.durableIndex()).isEqualTo(4);
     }
 
     @Test
@@ -419,7 +419,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aFullBatchLeavesHoweverMuchIsOnItsWay() {
+    void aFullBatchLeavesHoweverMuchIsInFlight() {
         RaftOptions options = OPTIONS.with().maxAppendBytes(1_000).maxInflightMessages(6).build();
         CoreProbe probe = CoreProbe.settledLeader(options, 3, 5);
         for (int i = 1; i <= 4; i++) {
@@ -509,7 +509,7 @@ class ReplicationTest {
     }
 
     @Test
-    void aLeaderWhoseLogIsFullTakesNoProposalsUntilThereIsRoom() {
+    void aLeaderWhoseLogIsFullTakesNoProposalsUntilThereIsSpace() {
         CoreProbe probe = CoreProbe.settledLeader(3, 5);
         probe.event(new Event.RoomChanged(LogRoom.AT_BOUND));
         probe.event(new Event.Propose(Ticket.local(1), Payload.EMPTY));

@@ -94,7 +94,7 @@ class SnapshotTest {
     }
 
     @Test
-    void nearTheLogsBoundNothingIsKeptBehindTheSnapshotThatIsThereOrTaken() {
+    void nearTheLogsBoundNothingIsKeptBeforeTheSnapshotThatIsThereOrTaken() {
         CoreProbe leader = leader(OPTIONS);
         news(leader, new SnapshotEvent.Taken(take(leader)));
         assertThat(leader.effects(Effect.Persist.class))
@@ -138,7 +138,7 @@ class SnapshotTest {
     // ---- taking ----
 
     @Test
-    void aSnapshotIsTakenBehindEverythingThatWasHandedOut() {
+    void aSnapshotIsTakenAfterEverythingThatWasDispatched() {
         CoreProbe leader = leader(CUT);
         news(leader, new SnapshotEvent.Wanted());
         List<Effect> effects = leader.effects();
@@ -152,7 +152,7 @@ class SnapshotTest {
                 at(leader.core.termAt(index), index),
                 0,
                 THREE,
-                leader.core.log.newestTimestampMillis());
+                leader.core.state.log.newestTimestampMillis());
     }
 
     @Test
@@ -253,7 +253,7 @@ class SnapshotTest {
         news(follower, new SnapshotEvent.Taken(meta));
         follower.syncAll();
         CoreProbe restarted = follower.restart(CUT);
-        assertThat(restarted.core.membership()).isEqualTo(FOUR);
+        assertThat(restarted.core.state.configurations.membership()).isEqualTo(FOUR);
         assertThat(restarted.core.last()).isEqualTo(at(5, 3));
     }
 
@@ -376,7 +376,7 @@ class SnapshotTest {
 
     /** Or it would fetch for ever where snapshots are taken faster than they are sent. */
     @Test
-    void whoFetchesASnapshotFindsTheLogBehindItStillThere() {
+    void aReplicaThatFetchesASnapshotFindsTheLogAfterItStillThere() {
         CoreProbe leader = leaderOfOneThatFetches(CUT);
         assertThat(baseAfterMore(leader, 3)).isEqualTo(at(5, 5));
         assertThat(baseAfterMore(leader, 3)).isEqualTo(at(5, 5));
@@ -394,7 +394,7 @@ class SnapshotTest {
     }
 
     @Test
-    void theLogBehindASnapshotThatIsFetchedIsKeptWithinABound() {
+    void theLogAfterASnapshotThatIsFetchedIsKeptWithinABound() {
         int weight = entry(5, 1).weightBytes();
         CoreProbe leader = leaderOfOneThatFetches(CUT.with().snapshotBytes(2 * weight).build());
         assertThat(baseAfterMore(leader, 12)).isEqualTo(at(5, 17));
@@ -430,7 +430,7 @@ class SnapshotTest {
     }
 
     @Test
-    void aBreakResumesBehindWhatIsStored() {
+    void aBreakResumesAfterWhatIsStored() {
         CoreProbe follower = follower();
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, offer(5, 9));
@@ -494,7 +494,7 @@ class SnapshotTest {
     }
 
     @Test
-    void aSnapshotThatIsDamagedWhereItCameFromIsAskedOfTheLeaderAndThenANewerOne() {
+    void aSnapshotThatIsCorruptWhereItCameFromIsAskedOfTheLeaderAndThenANewerOne() {
         CoreProbe follower = follower();
         InstallSnapshot elsewhere = new InstallSnapshot(5, at(5, 9), 9, id(3));
         SnapshotId id = file(5, 9, 2);
@@ -513,7 +513,7 @@ class SnapshotTest {
     }
 
     @Test
-    void oneDamagedSourceThatIsAskedTwiceRulesOutNoSnapshotOfTheLeader() {
+    void oneCorruptSourceThatIsAskedTwiceRulesOutNoSnapshotOfTheLeader() {
         CoreProbe follower = follower();
         InstallSnapshot elsewhere = new InstallSnapshot(5, at(5, 9), 9, id(3));
         SnapshotId id = file(5, 9, 2);
@@ -544,7 +544,7 @@ class SnapshotTest {
 
     /** Else it could be sent a snapshot that is older than its own state, for ever (seed 1646). */
     @Test
-    void whoHoldsWhatTheLeadersLogGoesOnFromSaysSoAndFetchesNothing() {
+    void aReplicaThatHoldsWhatTheLeadersLogGoesOnFromSaysSoAndFetchesNothing() {
         CoreProbe follower = follower();
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5, 5), 3);
         follower.syncAll();
@@ -586,12 +586,12 @@ class SnapshotTest {
         CoreProbe follower = follower(1);
         Entry change = new Entry(3, 2, EntryKind.CONFIGURATION, 0, MembershipFormat.encode(FOUR));
         follower.append(2, 5, at(1, 1), List.of(change, entry(3, 3), entry(3, 4)), 1);
-        assertThat(follower.core.membership()).isEqualTo(FOUR);
+        assertThat(follower.core.state.configurations.membership()).isEqualTo(FOUR);
         follower.syncAll();
         follower.effects();
         fetch(follower, meta(5, 3));
         assertThat(follower.core.last()).isEqualTo(at(5, 3));
-        assertThat(follower.core.membership()).isEqualTo(THREE);
+        assertThat(follower.core.state.configurations.membership()).isEqualTo(THREE);
         Effect.Persist persist = follower.effects(Effect.Persist.class).get(0);
         assertThat(persist.truncateFrom()).isEqualTo(1);
         assertThat(persist.base()).isEqualTo(at(5, 3));
@@ -607,14 +607,14 @@ class SnapshotTest {
         follower.append(2, 5, at(0, 0), List.of(entry(5, 1), entry(5, 2), entry(5, 3), change), 1);
         news(follower, new SnapshotEvent.Received(id, meta(5, 3)));
         assertThat(follower.core.last()).isEqualTo(at(5, 4));
-        assertThat(follower.core.membership())
+        assertThat(follower.core.state.configurations.membership())
                 .as("an older snapshot's configuration never overwrites a newer one")
                 .isEqualTo(FOUR);
         assertThat(work(follower, SnapshotTask.Restore.class)).hasSize(1);
     }
 
     @Test
-    void anInstalledSnapshotIsAcknowledgedOnceTheLogBehindItIsDurable() {
+    void anInstalledSnapshotIsAcknowledgedOnceTheLogAfterItIsDurable() {
         CoreProbe follower = follower(1, 1);
         fetch(follower, meta(5, 9));
         assertThat(work(follower, SnapshotTask.Restore.class))
@@ -639,7 +639,7 @@ class SnapshotTest {
     }
 
     @Test
-    void whatWasBeingReadBackForTheStateMachineIsForgotten() {
+    void whatWasBeingLoadedForTheStateMachineIsForgotten() {
         RaftOptions uncached = CUT.with().cacheBytes(0).build();
         CoreProbe follower = CoreProbe.follower(uncached, 3, new HardState(5, null), 5, 5, 5);
         follower.append(2, 5, at(5, 3), List.of(), 2);
@@ -664,7 +664,7 @@ class SnapshotTest {
     }
 
     @Test
-    void aRestoredSnapshotIsNoAnswerToWhatWasHandedOutBehindIt() {
+    void aRestoredSnapshotIsNoAnswerToWhatWasDispatchedAfterIt() {
         CoreProbe follower = follower();
         fetch(follower, meta(5, 9));
         follower.append(2, 5, at(5, 9), logFrom(10, 5), 10);
@@ -673,9 +673,9 @@ class SnapshotTest {
         follower.machineIsStuck = true;
         follower.event(new Event.Applied(9));
         follower.passTime(HEARTBEAT_NANOS);
-        assertThat(follower.core.health.stalledNanos()).isEqualTo(HEARTBEAT_NANOS);
+        assertThat(follower.core.state.health.stalledNanos()).isEqualTo(HEARTBEAT_NANOS);
         follower.event(new Event.Applied(10));
-        assertThat(follower.core.health.stalledNanos()).isZero();
+        assertThat(follower.core.state.health.stalledNanos()).isZero();
     }
 
     @Test

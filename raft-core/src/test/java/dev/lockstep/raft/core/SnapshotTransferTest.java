@@ -154,7 +154,7 @@ class SnapshotTransferTest {
     // ---- offering ----
 
     @Test
-    void whoseNextEntryIsTheLastThatIsGoneIsOfferedTheSnapshot() {
+    void aReplicaWhoseNextEntryIsTheLastThatIsGoneIsOfferedTheSnapshot() {
         CoreProbe leader = leader(CUT);
         leader.receive(3, new AppendAccepted(5, 4));
         compact(leader);
@@ -165,7 +165,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whoIsHeardAndFetchesNothingIsOfferedItAgainAfterHalfAnElectionTimeout() {
+    void aReplicaThatIsHeardAndFetchesNothingIsOfferedItAgainAfterHalfAnElectionTimeout() {
         CoreProbe leader = compact(leader(CUT));
         leader.event(new Event.Connected(id(3).node()));
         assertThat(leader.sentTo(3, InstallSnapshot.class)).hasSize(1);
@@ -188,7 +188,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void whoAsksForAnEntryThatIsInMemoryIsSentItAtOnceAsItsKindHoldsIt() {
+    void aReplicaThatAsksForAnEntryThatIsInMemoryIsSentItAtOnceAsItsKindHoldsIt() {
         CoreProbe follower = follower();
         follower.append(2, 5, at(0, 0), logFrom(1, 5, 5), 0);
         follower.receive(3, new FetchEntry(at(5, 2)));
@@ -539,7 +539,7 @@ class SnapshotTransferTest {
     }
 
     @Test
-    void behindAnInstalledSnapshotTheCountToTheNextBeginsAnew() {
+    void afterAnInstalledSnapshotTheCountToTheNextRestarts() {
         CoreProbe follower =
                 CoreProbe.follower(
                         CUT.with().snapshotEntries(3).build(), 3, new HardState(5, null));

@@ -56,7 +56,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void aLeaderAsksForAComparisonBehindEveryMultipleOfItsInterval() {
+    void aLeaderAsksForAComparisonAfterEveryMultipleOfItsInterval() {
         CoreProbe leader =
                 CoreProbe.leader(
                         CoreProbe.OPTIONS.with().compareStateEvery(4).build(), 3, TERM, 1, 2, 2);
@@ -95,7 +95,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void whoDiffersFromAMajorityIsToldAndNobodyElseIs() {
+    void aReplicaThatDiffersFromAMajorityIsToldAndNobodyElseIs() {
         CoreProbe leader = leaderOf(3);
         own(leader, RIGHT);
         report(leader, 2, RIGHT);
@@ -189,7 +189,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void whoOffersNoHashOfItsMachineDoesNotDiffer() {
+    void aReplicaThatOffersNoHashOfItsMachineDoesNotDiffer() {
         CoreProbe leader = leaderOf(3);
         own(leader, RIGHT);
         report(leader, 2, NO_MACHINE);
@@ -204,7 +204,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void strangersAndFormerIncarnationsCountNothing() {
+    void nonMembersAndFormerIncarnationsCountNothing() {
         CoreProbe leader = leaderOf(3);
         own(leader, OTHER_MACHINE);
         report(leader, 2, RIGHT);
@@ -277,7 +277,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void whoIsToldStopsIfItReallyDiffers() {
+    void aReplicaThatIsToldStopsIfItReallyDiffers() {
         CoreProbe follower = followerOfTwo();
         own(follower, OTHER_SESSIONS);
         follower.receive(2, new StateVerdict(TERM, Part.SESSIONS, RIGHT));
@@ -286,7 +286,7 @@ class StateComparisonTest {
     }
 
     @Test
-    void whoseLogDiffersStopsAsCorrupt() {
+    void aReplicaWhoseLogDiffersStopsAsCorrupt() {
         CoreProbe follower = followerOfTwo();
         own(follower, OTHER_LOG);
         follower.receive(2, new StateVerdict(TERM, Part.LOG, RIGHT));

@@ -84,7 +84,7 @@ class TransferTest {
         List<Effect.TransferAborted> aborted = leader.effects(Effect.TransferAborted.class);
         assertThat(aborted).hasSize(1);
         assertThat(aborted.get(0).id()).isEqualTo(9);
-        assertThat(aborted.get(0).reason()).contains("n3/").contains("goes on leading");
+        assertThat(aborted.get(0).reason()).contains("n3/").contains("remains the leader");
         leader.propose(1);
         assertThat(leader.effects(Effect.Admitted.class)).hasSize(1);
     }
@@ -124,7 +124,7 @@ class TransferTest {
     }
 
     @Test
-    void whoIsAskedCampaignsAtOnceByItsDiskAndWins() {
+    void aReplicaThatIsAskedCampaignsAtOnceByItsDiskAndWins() {
         CoreProbe target = CoreProbe.follower(3, 4);
         target.receive(2, new Heartbeat(4, 0, 0));
         target.receive(2, new TimeoutNow(4));
@@ -147,7 +147,7 @@ class TransferTest {
     }
 
     @Test
-    void whoHearsItsLeaderVotesInATransferByTheUsualRule() {
+    void aReplicaThatHearsItsLeaderVotesInATransferByTheUsualRule() {
         CoreProbe voter = CoreProbe.follower(3, 4, 4, 4);
         voter.receive(2, new Heartbeat(4, 0, 0));
         voter.receive(3, new RequestVote(5, at(4, 1), true));
@@ -169,7 +169,7 @@ class TransferTest {
     }
 
     @Test
-    void whoKeepsUpInHealthAndIsToLeadAsSoonCouldLeadAsWell() {
+    void aReplicaThatKeepsUpInHealthAndIsToLeadAsSoonCouldLeadAsWell() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         assertThat(leader.core.substitutes()).as("of whom too little is known").isEmpty();
         leader.receive(2, new HeartbeatReply(5, 0));
@@ -188,7 +188,7 @@ class TransferTest {
     }
 
     @Test
-    void nobodyElseIsToLeadWhileTheMembersChangeOrLeadershipIsOnItsWay() {
+    void nobodyElseIsToLeadWhileTheMembersChangeOrLeadershipIsInFlight() {
         for (Event begun :
                 List.of(
                         new Event.Transfer(9, id(3).node()),

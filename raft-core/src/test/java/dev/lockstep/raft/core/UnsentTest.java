@@ -53,7 +53,7 @@ class UnsentTest {
     }
 
     @Test
-    void whatWasSentBehindItIsSentAgain() {
+    void whatWasSentAfterItIsSentAgain() {
         probe.propose(1);
         probe.propose(2);
         List<AppendEntries> sent = probe.sentTo(2, AppendEntries.class);
@@ -66,7 +66,7 @@ class UnsentTest {
     }
 
     @Test
-    void anAcknowledgementOfWhatWasSentBeforeShowsThatThereIsRoom() {
+    void anAcknowledgementOfWhatWasSentBeforeShowsThatThereIsSpace() {
         probe.propose(1);
         sentBehind(1);
         probe.propose(2);
@@ -76,7 +76,7 @@ class UnsentTest {
     }
 
     @Test
-    void whoIsNotConnectedIsTriedAsRarelyAsWhoDoesNotAnswer() {
+    void aReplicaThatIsNotConnectedIsTriedAsRarelyAsWhoDoesNotAnswer() {
         probe.event(new Event.Disconnected(id(2).node()));
         probe.propose(1);
         probe.event(new Event.Unsent(id(2), sentBehind(1)));

@@ -115,7 +115,7 @@ class WitnessTest {
     }
 
     @Test
-    void whoIsSentTheOtherKindsEntriesStopsAndAcknowledgesNothing() {
+    void aReplicaThatIsSentTheOtherKindsEntriesStopsAndAcknowledgesNothing() {
         CoreProbe witness = witnessProbe();
         witness.append(2, TERM, at(0, 0), List.of(entry(TERM, 1)), 1);
         witness.syncAll();
@@ -130,7 +130,7 @@ class WitnessTest {
     }
 
     @Test
-    void itsLogIsCutBehindADurablePosition() {
+    void itsLogIsCutAfterADurablePosition() {
         CoreProbe witness =
                 witnessProbe(CoreProbe.OPTIONS.with().snapshotBytes(128).keptLogBytes(0).build());
         List<Entry> positions = log(5, 5, 5).stream().map(Entry::forWitness).toList();
@@ -157,7 +157,7 @@ class WitnessTest {
         witness.syncAll();
         assertThat(witness.core.last()).isEqualTo(at(4, 90));
         assertThat(witness.core.commitIndex()).isEqualTo(90);
-        assertThat(witness.core.membership()).isEqualTo(TWO_AND_ONE);
+        assertThat(witness.core.state.configurations.membership()).isEqualTo(TWO_AND_ONE);
         assertThat(witness.effects(Effect.Snapshots.class)).as("nothing to restore").isEmpty();
         assertThat(witness.sentTo(2, AppendAccepted.class)).contains(new AppendAccepted(TERM, 90));
         witness.receive(3, new FetchSnapshot(1, null, 0));
@@ -194,7 +194,7 @@ class WitnessTest {
     }
 
     @Test
-    void whoNeverCampaignsSleepsAgainWhenItsTimerHasRunOut() {
+    void aReplicaThatNeverCampaignsSleepsAgainWhenItsTimerHasRunOut() {
         CoreProbe witness = witnessProbe(1, 2);
         witness.passTime(2 * ELECTION_NANOS);
         assertThat(witness.core.role()).isEqualTo(Role.FOLLOWER);
@@ -359,7 +359,7 @@ class WitnessTest {
     }
 
     @Test
-    void whoRunsOnTheWitnessTurnsAfterEachSyncSinceTheWitnessIsToldOnlyThen() {
+    void aReplicaThatRunsOnTheWitnessTurnsAfterEachSyncSinceTheWitnessIsToldOnlyThen() {
         CoreProbe leader = settled();
         leader.propose(1);
         assertThat(leader.core.awaitsDisk()).as("nobody else has it yet").isFalse();
@@ -461,7 +461,7 @@ class WitnessTest {
     }
 
     @Test
-    void whoseEntriesAreCompactedIsToldThePositionOfTheSnapshot() {
+    void aReplicaWhoseEntriesAreCompactedIsToldThePositionOfTheSnapshot() {
         SnapshotMeta meta = new SnapshotMeta(at(TERM, 3), 0, TWO_AND_ONE, 0);
         CoreProbe leader =
                 CoreProbe.leader(
@@ -513,12 +513,14 @@ class WitnessTest {
         CoreProbe leader = settled();
         known(leader, witness(4));
         known(leader, id(5));
-        assertThat(refusal(leader, change().addVoter("n4"))).contains("is a witness and never");
-        assertThat(refusal(leader, change().addLearner("n4"))).contains("is a witness and never");
+        assertThat(refusal(leader, change().addVoter("n4")))
+                .contains("is a witness and cannot become");
+        assertThat(refusal(leader, change().addLearner("n4")))
+                .contains("is a witness and cannot become");
         assertThat(refusal(leader, change().addWitness("n5"))).contains("is a full replica and");
         assertThat(refusal(leader, change().addWitness("n2"))).contains("is a full replica and");
         assertThat(refusal(leader, change().demote("n3"))).contains("is a witness");
-        assertThat(refusal(leader, change().addVoter("n3"))).contains("member already");
+        assertThat(refusal(leader, change().addVoter("n3"))).contains("already a member");
         known(leader, new ReplicaId(NodeId.of("n3"), new UUID(0, 77)));
         assertThat(refusal(leader, change().replace("n3"))).contains("is a full replica and");
     }
@@ -540,7 +542,7 @@ class WitnessTest {
         ReplicaId wiped = new ReplicaId(NodeId.of("n2"), new UUID(0xCD, 2));
         known(leader, wiped);
         leader.event(new Event.ChangeMembership(1, change().replace("n2").build()));
-        assertThat(leader.core.membership())
+        assertThat(leader.core.state.configurations.membership())
                 .isEqualTo(
                         new Membership(
                                 List.of(id(1), witness(3)),
@@ -555,7 +557,7 @@ class WitnessTest {
             receive(leader, wiped, new AppendAccepted(TERM, leader.core.last().index()));
             receive(leader, witness(3), new AppendAccepted(TERM, leader.core.last().index()));
         }
-        assertThat(leader.core.membership())
+        assertThat(leader.core.state.configurations.membership())
                 .isEqualTo(Membership.ofVoters(List.of(id(1), wiped, witness(3))));
         assertThat(leader.core.runsOnWitness()).isFalse();
     }
@@ -565,17 +567,18 @@ class WitnessTest {
         CoreProbe leader = CoreProbe.settledLeader(2, TERM);
         receive(leader, witness(3), new FoundingState(List.of(), CoreProbe.founding(2), true));
         leader.event(new Event.ChangeMembership(1, change().addWitness("n3").build()));
-        assertThat(leader.core.membership().learners()).containsExactly(witness(3));
+        assertThat(leader.core.state.configurations.membership().learners())
+                .containsExactly(witness(3));
         for (int i = 0; i < 8; i++) {
             time(leader, HEARTBEAT_NANOS, id(2), witness(3));
             receive(leader, id(2), new AppendAccepted(TERM, leader.core.last().index()));
             receive(leader, witness(3), new AppendAccepted(TERM, leader.core.commitIndex()));
         }
-        assertThat(leader.core.membership()).isEqualTo(TWO_AND_ONE);
+        assertThat(leader.core.state.configurations.membership()).isEqualTo(TWO_AND_ONE);
     }
 
     @Test
-    void foundersMayBeWitnessesIfFewerThanHalfAre() {
+    void initialVotersMayBeWitnessesIfFewerThanHalfAre() {
         CoreProbe first = CoreProbe.founder(witness(1), 3);
         List<NodeId> nodes = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
         receive(first, id(2), new FoundingState(nodes, null, false));

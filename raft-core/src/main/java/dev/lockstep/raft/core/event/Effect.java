@@ -12,9 +12,7 @@ import dev.lockstep.raft.model.Role;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An action that the core requests. The runner executes effects in the order it receives them.
- */
+/** An action that the core requests. The runner executes effects in the order it receives them. */
 public sealed interface Effect {
     void runOn(Runner runner);
 
@@ -60,11 +58,16 @@ public sealed interface Effect {
     }
 
     /**
-     * Persists changes in the order of the components, after all earlier persists. Many may be in flight. The response is {@link Event.Persisted}, or one {@link Event.Unwritten} for all in flight if the disk is full; later persists then have no entries or copies until there is space.
+     * Persists changes in the order of the components, after all earlier persists. Many may be in
+     * flight. The response is {@link Event.Persisted}, or one {@link Event.Unwritten} for all in
+     * flight if the disk is full; later persists then have no entries or copies until there is
+     * space.
+     *
      * @param founding the bootstrap record, or null if unchanged
      * @param hardState the hard state, or null if unchanged
      * @param truncateFrom the first index to truncate; 0 for none
-     * @param base the position before the first retained entry, or null if unchanged. A durable snapshot covers it, and the log contains it unless the whole log was just truncated
+     * @param base the position before the first retained entry, or null if unchanged. A durable
+     *     snapshot covers it, and the log contains it unless the whole log was just truncated
      * @param copies replacements for corrupt entries, ascending
      * @param entries the entries to append
      */
@@ -93,9 +96,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Applies consecutive committed entries. The response is {@link Event.Applied}.
-     */
+    /** Applies consecutive committed entries. The response is {@link Event.Applied}. */
     record Apply(List<Entry> entries) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -103,9 +104,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Reads at least one durable entry. The response is {@link Event.Loaded}.
-     */
+    /** Reads at least one durable entry. The response is {@link Event.Loaded}. */
     record Load(long from, int maxBytes) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -113,9 +112,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Reports where the leader appended a proposal. The entry may still be overwritten.
-     */
+    /** Reports where the leader appended a proposal. The entry may still be overwritten. */
     record Admitted(Ticket ticket, LogPosition at) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -125,9 +122,7 @@ public sealed interface Effect {
 
     /** The proposal was not appended. */
     record Refused(Ticket ticket, Reason reason) implements Effect {
-        /**
-         * The reason for the refusal.
-         */
+        /** The reason for the refusal. */
         public enum Reason {
             NO_LEADER,
             OVERLOADED,
@@ -140,9 +135,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Forwards a proposal to the leader, once.
-     */
+    /** Forwards a proposal to the leader, once. */
     record Forward(ReplicaId leader, Message message) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -152,12 +145,12 @@ public sealed interface Effect {
 
     /**
      * Allows reads to run once the state machine has applied {@code index}.
-     * @param lease the lease to check again before responding, or null if a quorum confirmed the reads
+     *
+     * @param lease the lease to check again before responding, or null if a quorum confirmed the
+     *     reads
      */
     record ReadReady(long id, long index, @Nullable Lease lease) implements Effect {
-        /**
-         * Creates the effect for reads that a quorum confirmed.
-         */
+        /** Creates the effect for reads that a quorum confirmed. */
         public ReadReady(long id, long index) {
             this(id, index, null);
         }
@@ -168,9 +161,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Reports that no leader confirmed the reads. They may be retried.
-     */
+    /** Reports that no leader confirmed the reads. They may be retried. */
     record ReadRefused(long id) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -180,6 +171,7 @@ public sealed interface Effect {
 
     /**
      * Reports a failed leadership transfer. A successful one appears as {@link RoleChanged}.
+     *
      * @param wasAsked whether the target was asked to campaign, which it may still do
      */
     record TransferAborted(long id, String reason, boolean wasAsked) implements Effect {
@@ -194,7 +186,10 @@ public sealed interface Effect {
     }
 
     /**
-     * Reports that the last step of a requested membership change is committed. Joining learners are promoted later. If the leader steps down first, no effect is emitted and the outcome is unknown.
+     * Reports that the last step of a requested membership change is committed. Joining learners
+     * are promoted later. If the leader steps down first, no effect is emitted and the outcome is
+     * unknown.
+     *
      * @param index the index of the resulting configuration entry
      */
     record ChangeDone(long id, long index, Membership membership) implements Effect {
@@ -206,6 +201,7 @@ public sealed interface Effect {
 
     /**
      * Reports that a membership change was refused and nothing changed.
+     *
      * @param passing whether the cause is transient, so that a retry here or elsewhere may succeed
      */
     record ChangeRefused(long id, String reason, boolean passing) implements Effect {
@@ -217,6 +213,7 @@ public sealed interface Effect {
 
     /**
      * Reports that the current configuration changed or was committed.
+     *
      * @param index the index of its entry; 0 for the initial configuration
      */
     record ConfigurationChanged(long index, Membership membership, boolean committed)
@@ -229,6 +226,7 @@ public sealed interface Effect {
 
     /**
      * Sets or clears the warning of a replica that runs but cannot act as a full member.
+     *
      * @param fault the problem and its remedy, or null once it is resolved
      */
     record Warned(@Nullable Fault fault) implements Effect {
@@ -240,6 +238,7 @@ public sealed interface Effect {
 
     /**
      * Reports that state hashes differ. The leader emits it once per comparison index.
+     *
      * @param evidence each replica's hashes
      */
     record StatesDiffer(long index, String evidence) implements Effect {
@@ -250,7 +249,8 @@ public sealed interface Effect {
     }
 
     /**
-     * Reports a new role, term or leader. If this replica was the leader, its uncommitted proposals now have an unknown outcome.
+     * Reports a new role, term or leader. If this replica was the leader, its uncommitted proposals
+     * now have an unknown outcome.
      */
     record RoleChanged(Role role, long term, @Nullable ReplicaId leader) implements Effect {
         @Override
@@ -259,9 +259,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Runs a snapshot task.
-     */
+    /** Runs a snapshot task. */
     record Snapshots(SnapshotTask work) implements Effect {
         @Override
         public void runOn(Runner runner) {
@@ -269,9 +267,7 @@ public sealed interface Effect {
         }
     }
 
-    /**
-     * Reports that this replica has stopped permanently. No effect follows.
-     */
+    /** Reports that this replica has stopped permanently. No effect follows. */
     record Halt(Fault fault) implements Effect {
         @Override
         public void runOn(Runner runner) {

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.core.event;
 
-import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -17,66 +16,54 @@ import dev.lockstep.raft.model.WrittenLog;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An input to the core.
- */
+/** An input to the core. */
 public sealed interface Event {
-    /**
-     * Time has passed, and the core's deadline may have been reached.
-     */
+    /** Time has passed, and the core's deadline may have been reached. */
     record Wake() implements Event {
         public static final Wake INSTANCE = new Wake();
     }
 
-    /**
-     * All leaders on this host send their heartbeats now, even if not yet due.
-     */
+    /** All leaders on this host send their heartbeats now, even if not yet due. */
     record Beat() implements Event {
         public static final Beat INSTANCE = new Beat();
     }
 
     /**
-     * The process was paused, for example by garbage collection. Messages may still be unread, so the silence of peers means nothing yet.
+     * The process was paused, for example by garbage collection. Messages may still be unread, so
+     * the silence of peers means nothing yet.
      */
     record StoodStill() implements Event {}
 
     /**
-     * A message arrived. The transport identifies the sender's node; the sender states its incarnation.
+     * A message arrived. The transport identifies the sender's node; the sender states its
+     * incarnation.
      */
     record Received(ReplicaId from, Message message) implements Event {}
 
     /**
-     * The transport rejected an append because the host is disconnected or its queue is full. The follower will reject the appends sent after it.
+     * The transport rejected an append because the host is disconnected or its queue is full. The
+     * follower will reject the appends sent after it.
      */
     record Unsent(ReplicaId to, AppendEntries append) implements Event {}
 
-    /**
-     * A connection to the host was established.
-     */
+    /** A connection to the host was established. */
     record Connected(NodeId peer) implements Event {}
 
-    /**
-     * The connection to the host broke unexpectedly.
-     */
+    /** The connection to the host broke unexpectedly. */
     record Disconnected(NodeId peer) implements Event {}
 
     /**
-     * The host is silent, has restarted or reports that it does not lead this group. A quiescent follower of that host wakes.
+     * The host is silent, has restarted or reports that it does not lead this group. A quiescent
+     * follower of that host wakes.
      */
     record Suspected(NodeId host) implements Event {}
 
-    /**
-     * This replica is about to close, and resigns if it leads.
-     */
+    /** This replica is about to close, and resigns if it leads. */
     record Resign() implements Event {}
 
-    /**
-     * A client proposes an entry.
-     */
+    /** A client proposes an entry. */
     record Propose(Ticket ticket, EntryKind kind, Payload payload) implements Event {
-        /**
-         * Proposes a state machine command.
-         */
+        /** Proposes a state machine command. */
         public Propose(Ticket ticket, Payload payload) {
             this(ticket, EntryKind.COMMAND, payload);
         }
@@ -84,12 +71,11 @@ public sealed interface Event {
 
     /**
      * Clients request a read index. One id covers a batch of reads.
+     *
      * @param byLease whether a leader with a lease may respond immediately
      */
     record Read(long id, boolean byLease) implements Event {
-        /**
-         * Requests a read that a quorum must confirm.
-         */
+        /** Requests a read that a quorum must confirm. */
         public Read(long id) {
             this(id, false);
         }
@@ -97,25 +83,23 @@ public sealed interface Event {
 
     /**
      * A client requests a leadership transfer.
+     *
      * @param target the new leader, or null for the most up-to-date voter
      */
     record Transfer(long id, @Nullable NodeId target) implements Event {}
 
-    /**
-     * A client requests a membership change, which only a leader accepts.
-     */
+    /** A client requests a membership change, which only a leader accepts. */
     record ChangeMembership(long id, MembershipChange change) implements Event {}
 
     /** The persist that carried this token, and all before it, are durable. */
     record Persisted(PersistToken token) implements Event {}
 
-    /**
-     * The response to {@link Effect.Load}: consecutive stored entries starting at {@code from}.
-     */
+    /** The response to {@link Effect.Load}: consecutive stored entries starting at {@code from}. */
     record Loaded(long from, List<Entry> entries) implements Event {}
 
     /**
      * The response to {@link Effect.Load} if the first entry is corrupt.
+     *
      * @param at the entry's position when it was requested
      */
     record Damaged(LogPosition at, Fault why) implements Event {}
@@ -123,29 +107,23 @@ public sealed interface Event {
     /** The state machine has applied everything up to this index. */
     record Applied(long index) implements Event {}
 
-    /**
-     * A snapshot event occurred.
-     */
+    /** A snapshot event occurred. */
     record Snapshots(SnapshotEvent news) implements Event {}
 
-    /**
-     * The state machine applied a comparison entry and computed this hash.
-     */
+    /** The state machine applied a comparison entry and computed this hash. */
     record Hashed(StateHash hash) implements Event {}
 
-    /**
-     * The host's free-space status for the log changed. Initially there is enough.
-     */
+    /** The host's free-space status for the log changed. Initially there is enough. */
     record RoomChanged(LogRoom room) implements Event {}
 
     /**
-     * Storage rejected a persist, and all emitted since, because the disk is full. Earlier persists remain durable.
+     * Storage rejected a persist, and all emitted since, because the disk is full. Earlier persists
+     * remain durable.
+     *
      * @param log the part of this replica's log that storage accepted
      */
     record Unwritten(WrittenLog log) implements Event {}
 
-    /**
-     * The disk or state machine failed permanently.
-     */
+    /** The disk or state machine failed permanently. */
     record Failed(Fault fault) implements Event {}
 }

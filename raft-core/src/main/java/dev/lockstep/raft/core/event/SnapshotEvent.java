@@ -3,47 +3,32 @@ package dev.lockstep.raft.core.event;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 
-/**
- * A snapshot-related input, delivered in {@link Event.Snapshots}.
- */
+/** A snapshot-related input, delivered in {@link Event.Snapshots}. */
 public sealed interface SnapshotEvent {
-    /**
-     * A snapshot of all entries dispatched so far is requested.
-     */
+    /** A snapshot of all entries dispatched so far is requested. */
     record Wanted() implements SnapshotEvent {}
 
     /**
-     * The host's log is near its size limit. Requests a snapshot and a compaction that retains no tail.
+     * The host's log is near its size limit. Requests a snapshot and a compaction that retains no
+     * tail.
      */
     record Crowded() implements SnapshotEvent {}
 
-    /**
-     * {@link SnapshotTask.Take} succeeded: the file and its name are durable.
-     */
+    /** {@link SnapshotTask.Take} succeeded: the file and its name are durable. */
     record Taken(SnapshotMeta meta) implements SnapshotEvent {}
 
-    /**
-     * {@link SnapshotTask.Take} failed.
-     */
+    /** {@link SnapshotTask.Take} failed. */
     record Failed(SnapshotMeta meta) implements SnapshotEvent {}
 
-    /**
-     * {@link SnapshotTask.StoreChunk} succeeded: this many bytes are stored, and more remain.
-     */
+    /** {@link SnapshotTask.StoreChunk} succeeded: this many bytes are stored, and more remain. */
     record Stored(SnapshotId id, long bytes) implements SnapshotEvent {}
 
-    /**
-     * The last {@link SnapshotTask.StoreChunk} succeeded: the file is complete and durable.
-     */
+    /** The last {@link SnapshotTask.StoreChunk} succeeded: the file is complete and durable. */
     record Received(SnapshotId id, SnapshotMeta meta) implements SnapshotEvent {}
 
-    /**
-     * {@link SnapshotTask.StoreChunk} failed, and the partial file was discarded.
-     */
+    /** {@link SnapshotTask.StoreChunk} failed, and the partial file was discarded. */
     record Unusable(SnapshotId id) implements SnapshotEvent {}
 
-    /**
-     * The downloaded file does not match its id, and was discarded.
-     */
+    /** The downloaded file does not match its id, and was discarded. */
     record Damaged(SnapshotId id) implements SnapshotEvent {}
 }

@@ -7,15 +7,11 @@ import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A snapshot-related action, emitted in {@link Effect.Snapshots}.
- */
+/** A snapshot-related action, emitted in {@link Effect.Snapshots}. */
 public sealed interface SnapshotTask {
     void runOn(Runner runner);
 
-    /**
-     * Has one method per task.
-     */
+    /** Has one method per task. */
     interface Runner {
         void take(Take work);
 
@@ -31,7 +27,9 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Takes a snapshot that reflects every earlier {@link Effect.Apply} and no later one. A snapshot by reference omits the state, which the state machine first makes durable itself. The response is {@link SnapshotEvent.Taken} or {@link SnapshotEvent.Failed}.
+     * Takes a snapshot that reflects every earlier {@link Effect.Apply} and no later one. A
+     * snapshot by reference omits the state, which the state machine first makes durable itself.
+     * The response is {@link SnapshotEvent.Taken} or {@link SnapshotEvent.Failed}.
      */
     record Take(SnapshotMeta meta) implements SnapshotTask {
         @Override
@@ -41,7 +39,8 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Restores the state machine from a durable snapshot, in order with {@link Effect.Apply}. The response is {@link Event.Applied}.
+     * Restores the state machine from a durable snapshot, in order with {@link Effect.Apply}. The
+     * response is {@link Event.Applied}.
      */
     record Restore(SnapshotMeta meta) implements SnapshotTask {
         @Override
@@ -52,6 +51,7 @@ public sealed interface SnapshotTask {
 
     /**
      * Sends a chunk of the snapshot at a position, or a response that it does not exist.
+     *
      * @param wanted the required file, or null for any at that position
      */
     record SendChunk(
@@ -68,7 +68,9 @@ public sealed interface SnapshotTask {
     }
 
     /**
-     * Stores the next chunk of a download; offset 0 starts a new file. The response is {@link SnapshotEvent.Stored}, {@link SnapshotEvent.Received} once the file is verified and durable, {@link SnapshotEvent.Unusable} or {@link SnapshotEvent.Damaged}.
+     * Stores the next chunk of a download; offset 0 starts a new file. The response is {@link
+     * SnapshotEvent.Stored}, {@link SnapshotEvent.Received} once the file is verified and durable,
+     * {@link SnapshotEvent.Unusable} or {@link SnapshotEvent.Damaged}.
      */
     record StoreChunk(SnapshotId id, long offset, Payload bytes) implements SnapshotTask {
         @Override
@@ -77,9 +79,7 @@ public sealed interface SnapshotTask {
         }
     }
 
-    /**
-     * Deletes a partial download.
-     */
+    /** Deletes a partial download. */
     record Abandon() implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {
@@ -87,9 +87,7 @@ public sealed interface SnapshotTask {
         }
     }
 
-    /**
-     * Deletes the snapshot at a position.
-     */
+    /** Deletes the snapshot at a position. */
     record Drop(LogPosition position) implements SnapshotTask {
         @Override
         public void runOn(Runner runner) {

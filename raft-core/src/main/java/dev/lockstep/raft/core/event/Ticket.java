@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a proposal or read.
+ *
  * @param origin the replica that forwarded it, or null if it is local
  * @param id the number that its origin assigned
  */

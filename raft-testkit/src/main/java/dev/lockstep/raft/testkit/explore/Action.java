@@ -1,8 +1,8 @@
 package dev.lockstep.raft.testkit.explore;
 
 /**
- * What can happen next, as one int: its kind, the server that it happens to, whether that server's
- * disk takes its time over what comes of it, and an argument.
+ * Encodes an action in one int: its kind, its server, whether its writes stay unsynced, and an
+ * argument.
  */
 final class Action {
     private static final int KIND_SHIFT = 27;
@@ -18,30 +18,32 @@ final class Action {
     enum Kind {
         /** A message arrives [its number]. */
         DELIVER(0),
-        /** A message arrives and is still on its way [its number]. */
+        /** A message arrives and also stays in flight [its number]. */
         DUPLICATE(1),
         /** A message is lost [its number]. */
         DROP(2),
-        /** A message arrives so late that its receiver's last word of its leader is old. */
+        /** A message arrives after the receiver has stopped hearing its leader [its number]. */
         DELIVER_LATE(3),
-        /** The time comes at which a follower or candidate campaigns. */
+        /** The election timer of a follower or candidate fires. */
         CAMPAIGN(4),
-        /** The time comes at which a leader sends heartbeats, or gives up. */
+        /** A leader's timer fires: it sends heartbeats or steps down. */
         HEARTBEAT(5),
-        /** The oldest write that was kept back becomes durable. */
+        /** The oldest unsynced write becomes durable. */
         SYNC(6),
-        /** The process dies and starts again [writes that survive, parts of the one after them]. */
+        /**
+         * The process crashes and restarts [surviving writes, surviving parts of the next write].
+         */
         CRASH(7),
         /** A client proposes a command [its number]. */
         PROPOSE(8),
-        /** A client wants to read [its number]. */
+        /** A client reads [the read's number]. */
         READ(9),
-        /** Leadership is to go elsewhere [its number]. */
+        /** A client requests a leadership transfer [its number]. */
         HAND_OVER(10),
-        /** The membership is to change [its number, which change]. */
+        /** A client requests a membership change [its number, which change]. */
         CHANGE(11);
 
-        /** Its place among all. */
+        /** The index in {@code values()}. */
         final int code;
 
         Kind(int code) {
@@ -64,7 +66,7 @@ final class Action {
         return of(Kind.CHANGE, server, number << PARTS_BITS | choice);
     }
 
-    /** The same, but what comes of it isn't durable yet. */
+    /** Returns the same action with its writes left unsynced. */
     static int slow(int action) {
         return action | SLOW;
     }
@@ -101,7 +103,7 @@ final class Action {
         return argument(action) & ((1 << PARTS_BITS) - 1);
     }
 
-    /** A server can't tell a duplicate from any other message. */
+    /** Maps a duplicate to a delivery, since a server cannot tell them apart. */
     static int asSeenByServer(int action) {
         return kind(action) == Kind.DUPLICATE
                 ? action & ~(Kind.DUPLICATE.code << KIND_SHIFT)

@@ -1,24 +1,22 @@
 package dev.lockstep.raft.testkit.explore;
 
 /**
- * What keeps the states few. Within these everything happens in every order: each message is
- * delivered at any time or never, each timer fires at any time.
+ * Limits the state space. Within the limits, each message is delivered at any time or never, and
+ * each timer fires at any time. Counts apply to one path from an initial state.
  *
- * @param terms the last term; what leads beyond isn't followed
- * @param inFlight messages on their way at once, equal ones counted as one; who sends more loses
- *     them
- * @param events of all the following together, on a way from the start
- * @param campaigns election timers that fire, on a way
- * @param heartbeats rounds of them, on a way
- * @param proposals commands that clients propose, on a way
- * @param crashes of any server, with each possible remainder of what wasn't durable, on a way
- * @param slowWrites times that a disk which has nothing to do keeps back a write, and then all
- *     after it, for any while, on a way
- * @param duplicates deliveries of a message that is still on its way afterwards, on a way
- * @param drops messages that are lost to make room, on a way
- * @param reads questions for a read index, on a way
- * @param transfers of leadership, on a way
- * @param changes of the membership, on a way
+ * @param terms the highest term explored
+ * @param inFlight distinct messages in flight at once; further ones are lost
+ * @param events the total of all the following
+ * @param campaigns election timeouts
+ * @param heartbeats heartbeat rounds
+ * @param proposals proposed commands
+ * @param crashes crashes, each with every possible surviving prefix of the unsynced writes
+ * @param slowWrites times that an idle disk delays a write, and all later ones, indefinitely
+ * @param duplicates duplicated messages
+ * @param drops messages dropped to free a place in flight
+ * @param reads read index requests
+ * @param transfers leadership transfers
+ * @param changes membership changes
  */
 record Bounds(
         int terms,
@@ -34,7 +32,7 @@ record Bounds(
         int reads,
         int transfers,
         int changes) {
-    /** How often that kind of action may happen on a way from the start. */
+    /** Returns how often this kind of action may occur on a path. */
     int of(Action.Kind kind) {
         return switch (kind) {
             case CAMPAIGN -> campaigns;
@@ -50,24 +48,24 @@ record Bounds(
         };
     }
 
-    /** Whether the kind counts as an event from outside. */
+    /** Returns whether this kind counts towards {@code events}. */
     boolean counts(Action.Kind kind) {
         return of(kind) != Integer.MAX_VALUE;
     }
 
     @Override
     public String toString() {
-        return "terms to "
+        return "terms up to "
                 + terms
                 + ", "
                 + inFlight
-                + " messages in flight; on each way at most "
+                + " messages in flight; at most "
                 + events
-                + " events from outside: "
+                + " external events per path: "
                 + campaigns
                 + " campaigns, "
                 + heartbeats
-                + " rounds of heartbeats, "
+                + " heartbeat rounds, "
                 + proposals
                 + " proposals, "
                 + crashes
@@ -83,6 +81,6 @@ record Bounds(
                 + transfers
                 + " transfers, "
                 + changes
-                + " changes of the membership";
+                + " membership changes";
     }
 }

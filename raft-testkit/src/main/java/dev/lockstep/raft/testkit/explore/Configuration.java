@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * The voters of a membership as bits, read out of a log, so that the checks count for themselves.
+ * The voters of a membership as bit sets, so that the checks share no quorum code with the core.
  *
- * @param outgoing none unless it is joint
+ * @param outgoing 0 unless the membership is joint
  */
 record Configuration(int voters, int outgoing) {
-    static Configuration of(Membership membership, Cast cast) {
+    static Configuration of(Membership membership, SymbolTable cast) {
         return new Configuration(
                 bits(membership.voters(), cast), bits(membership.outgoing(), cast));
     }
 
-    private static int bits(List<ReplicaId> replicas, Cast cast) {
+    private static int bits(List<ReplicaId> replicas, SymbolTable cast) {
         int bits = 0;
         for (ReplicaId replica : replicas) {
             bits |= 1 << cast.numberOf(replica);
@@ -28,7 +28,7 @@ record Configuration(int voters, int outgoing) {
         return outgoing != 0;
     }
 
-    /** Whether those that it holds for are a majority, of each half while it is joint (§4.3). */
+    /** Returns whether the matching servers are a majority, of both voter sets if joint (§4.3). */
     boolean isQuorum(IntPredicate server) {
         return isMajority(voters, server) && (outgoing == 0 || isMajority(outgoing, server));
     }

@@ -12,16 +12,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a disk durably holds, never changed.
+ * The durable contents of a disk. Immutable.
  *
- * @param entries all from index 1 on
+ * @param entries the log from index 1
  */
 record Disk(Founding founding, HardState hardState, List<Entry> entries) {
     /**
-     * The disk after a write, or after the first parts of one that a crash has torn: founding, hard
-     * state, truncation, then one entry after the other.
+     * Returns the disk after a write, or after the first parts of a torn write. The parts are the
+     * bootstrap record, the hard state, the truncation, and each entry.
      *
-     * @param parts how many of them; {@link #parts} for all
+     * @param parts how many parts were written; {@link #parts} for all
      */
     Disk with(Effect.Persist write, int parts) {
         List<Entry> log = new ArrayList<>(entries);

@@ -10,10 +10,10 @@ public final class Explore {
     private Explore() {}
 
     /**
-     * Explores each scene until all together have met so many distinct states; prints figures, the
-     * sum in the last line.
+     * Explores all models until the requested total of distinct states is reached, and prints
+     * statistics with the totals on the last line.
      *
-     * @param arguments as in the command
+     * @param arguments the command-line arguments
      */
     public static void main(String[] arguments) {
         System.exit(run(arguments, System.out));
@@ -34,7 +34,7 @@ public final class Explore {
         StringBuilder depths = new StringBuilder();
         long start = System.nanoTime();
         @Nullable Violation violation = null;
-        Scene[] scenes = Scene.values();
+        Model[] scenes = Model.values();
         for (int i = 0; i < scenes.length && violation == null; i++) {
             Explorer explorer = new Explorer(scenes[i], (states - met) / (scenes.length - i), out);
             violation = explorer.run();

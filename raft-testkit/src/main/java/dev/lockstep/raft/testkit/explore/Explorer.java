@@ -7,27 +7,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Goes through all states that can be reached within bounds, nearest first, until it has met a
- * number of distinct ones, or all, or one that breaks a promise; the way there is then a shortest
- * one. States are told apart by 64-bit digests: that two of ten million share one has a chance of
- * three in a million.
+ * Searches the reachable states breadth first, until it reaches a state limit, runs out of states
+ * or finds a violation, to which it prints a shortest path. States are identified by 64-bit
+ * digests; the chance of a collision among ten million is three in a million.
  */
 final class Explorer {
     /**
-     * As how many deliveries an event from outside counts. Were it one, nearly all of the states
-     * would be those after a few events of which nothing has come yet.
+     * The cost of an external event, in deliveries. At a cost of one, most explored states would
+     * have several events whose messages are still undelivered.
      */
     private static final int EVENT = 3;
 
     private static final long REPORT_NANOS = 5_000_000_000L;
 
-    private final Scene scene;
+    private final Model scene;
     private final Bounds bounds;
-    private final Space space;
+    private final StateSpace space;
     private final long most;
     private final PrintStream out;
-    private final LongTable met;
-    private final Trail trail = new Trail();
+    private final LongTable visited;
+    private final SearchTree trail = new SearchTree();
     private final List<IntQueue> frontier = new ArrayList<>();
     private final List<List<Integer>> beginnings = new ArrayList<>();
     private final long startNanos = System.nanoTime();
@@ -36,27 +35,28 @@ final class Explorer {
     private long transitions;
     private boolean all;
     private @Nullable Violation violation;
-    private List<String> way = List.of();
+    private List<String> path = List.of();
 
     /**
-     * @param most distinct states after which it ends
-     * @param out gets a line every few seconds, and the way to a violation
+     * Creates an explorer with the model's bounds.
+     *
+     * @param most the number of distinct states at which to stop
+     * @param out receives progress lines and the path to a violation
      */
-    Explorer(Scene scene, long most, PrintStream out) {
+    Explorer(Model scene, long most, PrintStream out) {
         this(scene, scene.bounds(), most, out);
     }
 
-    /** With other bounds than the scene's own. */
-    Explorer(Scene scene, Bounds bounds, long most, PrintStream out) {
+    Explorer(Model scene, Bounds bounds, long most, PrintStream out) {
         this.scene = scene;
         this.bounds = bounds;
-        this.space = new Space(scene.cast(), bounds);
+        this.space = new StateSpace(scene.cast(), bounds);
         this.most = most;
         this.out = out;
-        this.met = new LongTable((int) Math.min(most, 1 << 24));
+        this.visited = new LongTable((int) Math.min(most, 1 << 24));
     }
 
-    /** Explores, and prints what it does and how it ends; null when no promise was broken. */
+    /** Explores and prints the result. Returns the first violation, or null. */
     @Nullable Violation run() {
         out.println(scene + ": " + scene.size + " servers, " + bounds);
         begin();
@@ -64,7 +64,7 @@ final class Explorer {
         out.println(figures());
         if (violation != null) {
             out.println("VIOLATION " + violation.getMessage());
-            way.forEach(out::println);
+            path.forEach(out::println);
         }
         return violation;
     }
@@ -76,7 +76,7 @@ final class Explorer {
                 int[] numbered = queue.remove();
                 int last = numbered.length - 1;
                 expand(numbered[last], Arrays.copyOf(numbered, last));
-                if (violation != null || met.size() >= most) {
+                if (violation != null || visited.size() >= most) {
                     return;
                 }
                 report();
@@ -86,7 +86,7 @@ final class Explorer {
     }
 
     private void begin() {
-        for (Beginning beginning : scene.beginnings()) {
+        for (InitialState beginning : scene.beginnings()) {
             Script script = new Script(space);
             try {
                 beginning.play(script);
@@ -96,13 +96,13 @@ final class Explorer {
             }
             beginnings.add(script.actions());
             int[] state = script.end();
-            if (met.add(space.digest(state))) {
+            if (visited.add(space.digest(state))) {
                 enqueue(0, state, trail.addRoot(beginnings.size() - 1));
             }
         }
     }
 
-    /** The state waits to be expanded with those that are as far from the beginning. */
+    /** Queues a state with the others at the same distance from an initial state. */
     private void enqueue(int distance, int[] state, int number) {
         while (frontier.size() <= distance) {
             frontier.add(new IntQueue());
@@ -117,7 +117,7 @@ final class Explorer {
             violation = why;
             List<Integer> actions = new ArrayList<>(before);
             actions.addAll(after);
-            way = new Narrator(space).tell(actions);
+            path = new PathFormatter(space).format(actions);
         }
     }
 
@@ -134,11 +134,11 @@ final class Explorer {
     private void expand(int number, int[] state) {
         space.successors(
                 state,
-                new Space.Successors() {
+                new StateSpace.Successors() {
                     @Override
                     public void next(int action, int[] next) {
                         transitions++;
-                        if (met.add(space.digest(next))) {
+                        if (visited.add(space.digest(next))) {
                             enqueue(
                                     depth + (space.isEvent(action) ? EVENT : 1),
                                     next,
@@ -165,14 +165,14 @@ final class Explorer {
     }
 
     long states() {
-        return met.size();
+        return visited.size();
     }
 
     int depth() {
         return depth;
     }
 
-    /** Whether no state within the bounds was left out. */
+    /** Returns whether every state within the bounds was explored. */
     boolean isComplete() {
         return all;
     }
@@ -182,7 +182,7 @@ final class Explorer {
         return String.format(
                 "%,d states%s, all to depth %d%s; %,d transitions in %.1f s (%,.0f/s);"
                         + " %,d states of single servers, %,d core steps",
-                met.size(),
+                visited.size(),
                 all ? " (all within the bounds)" : "",
                 depth,
                 all ? "" : ", some at " + (depth + 1),

@@ -2,7 +2,7 @@ package dev.lockstep.raft.testkit.explore;
 
 import java.util.ArrayDeque;
 
-/** A queue of int arrays, kept in large blocks: tens of millions of states wait in it. */
+/** A queue of int arrays, stored in large blocks because it holds tens of millions of states. */
 final class IntQueue {
     private static final int BLOCK = 1 << 16;
 

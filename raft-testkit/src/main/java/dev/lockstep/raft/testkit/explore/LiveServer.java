@@ -15,64 +15,66 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One real core with the disk, the state machine and the clock that it has in an exploration. The
- * clock stands still but for the actions that move it to the core's deadline, the state machine is
- * done at once, the disk as well unless an action says that it takes its time.
+ * A real core with a modelled disk, state machine and clock. The clock moves only when an action
+ * advances it to the core's deadline. Applying is immediate, and so is syncing unless the action is
+ * slow.
  */
 final class LiveServer implements Effect.Runner {
-    /** So far from zero that what never happened was long ago. */
+    /** Far from zero, so that unset times are in the distant past. */
     private static final long FIRST_NANOS = 1L << 40;
 
-    /** Entries are to be equal in whatever order they come about. */
+    /** Constant, so that entries do not depend on the order of actions. */
     private static final long WALL_MILLIS = 1;
 
-    private final Cast cast;
+    private final SymbolTable cast;
     private final ReplicaId id;
     private final long seed;
     private long now = FIRST_NANOS;
     private RaftCore core;
     private Disk disk;
-    private final Promises promises;
+    private final SentMessageChecker sentMessages;
     private final ArrayDeque<Write> unsynced = new ArrayDeque<>();
-    private long handed;
+    private long dispatched;
 
     private final List<Event> due = new ArrayList<>();
-    private final List<Cast.Flight> left = new ArrayList<>();
+    private final List<SymbolTable.Envelope> sent = new ArrayList<>();
     private final List<Effect.ReadReady> readsReady = new ArrayList<>();
     private boolean wrote;
 
-    /** A write that isn't durable yet, and the messages that wait for it. */
+    /** An unsynced write and the messages that wait for it. */
     private record Write(Effect.Persist persist, List<Effect.Send> sends) {}
 
-    /** What outlives a process. */
-    record Start(int server, Disk disk, Promises promises) {}
+    /** The state that survives a crash. */
+    record Start(int server, Disk disk, SentMessageChecker promises) {}
 
     /**
-     * @param seed of the core's random timeouts, on which nothing may depend
+     * Starts a server.
+     *
+     * @param seed the seed of the core's timeouts, which must not affect the outcome
      */
-    LiveServer(Cast cast, Start start, long seed) {
+    LiveServer(SymbolTable cast, Start start, long seed) {
         this.cast = cast;
         this.id = cast.id(start.server());
         this.seed = seed;
         this.disk = start.disk();
-        this.promises = new Promises(start.promises());
+        this.sentMessages = new SentMessageChecker(start.promises());
         this.core = boot();
     }
 
     private RaftCore boot() {
         RaftCore booted = new RaftCore(disk.recovered(id), cast.nodes(), cast.options, seed, now);
-        promises.restarted(id, booted.term());
-        handed = booted.appliedIndex();
+        sentMessages.restarted(id, booted.term());
+        dispatched = booted.appliedIndex();
         core = booted;
         settle(false);
         return booted;
     }
 
-    // ---- what happens ----
+    // ---- actions ----
 
-    /** Any action but a crash; throws a {@link Violation} for what must not be. */
+    /** Performs any action except a crash or drop. Throws {@link Violation} if a check fails. */
     void perform(int action) {
-        left.clear();
+        sent.clear();
         readsReady.clear();
         wrote = false;
         try {
@@ -81,7 +83,7 @@ final class LiveServer implements Effect.Runner {
                     if (Action.kind(action) == Action.Kind.DELIVER_LATE) {
                         now = core.deadlineNanos() - 1;
                     }
-                    Cast.Flight flight = cast.flight(Action.argument(action));
+                    SymbolTable.Envelope flight = cast.flight(Action.argument(action));
                     step(new Event.Received(cast.id(flight.from()), flight.message()));
                 }
                 case CAMPAIGN, HEARTBEAT -> {
@@ -100,7 +102,8 @@ final class LiveServer implements Effect.Runner {
                         step(
                                 new Event.ChangeMembership(
                                         Action.number(action), cast.change(Action.choice(action))));
-                case CRASH, DROP -> throw new IllegalArgumentException("no core sees " + action);
+                case CRASH, DROP ->
+                        throw new IllegalArgumentException("not an action on a core: " + action);
             }
             boolean behind = !unsynced.isEmpty();
             settle(behind || Action.isSlow(action));
@@ -109,7 +112,7 @@ final class LiveServer implements Effect.Runner {
         }
     }
 
-    /** What is left when the process dies now, with some writes done and some parts of the next. */
+    /** Returns what survives a crash that keeps some writes and some parts of the next. */
     Start crash(int kept, int parts) {
         Disk survives = disk;
         int number = 0;
@@ -121,7 +124,7 @@ final class LiveServer implements Effect.Runner {
             }
             number++;
         }
-        return new Start(cast.numberOf(id), survives, promises);
+        return new Start(cast.numberOf(id), survives, sentMessages);
     }
 
     private void step(Event event) {
@@ -146,20 +149,22 @@ final class LiveServer implements Effect.Runner {
     private void sync() {
         Write write = unsynced.removeFirst();
         disk = disk.with(write.persist, Disk.parts(write.persist));
-        write.sends.forEach(this::leave);
+        write.sends.forEach(this::transmit);
         PersistToken token = write.persist.token();
         step(new Event.Persisted(token));
     }
 
-    private void leave(Effect.Send send) {
-        promises.leaves(id, send.to(), send.message(), disk);
-        left.add(new Cast.Flight(cast.numberOf(id), cast.numberOf(send.to()), send.message()));
+    private void transmit(Effect.Send send) {
+        sentMessages.checkSend(id, send.to(), send.message(), disk);
+        sent.add(
+                new SymbolTable.Envelope(
+                        cast.numberOf(id), cast.numberOf(send.to()), send.message()));
     }
 
-    // ---- what it is now ----
+    // ---- current state ----
 
     long digest(StateDigest digest) {
-        return digest.of(core, disk, promises, unsynced);
+        return digest.of(core, disk, sentMessages, unsynced);
     }
 
     RaftCore core() {
@@ -182,7 +187,7 @@ final class LiveServer implements Effect.Runner {
         return core.commitIndex();
     }
 
-    /** The log as the disk will hold it, which is the core's. */
+    /** Returns the log after all pending writes, and checks that it equals the core's. */
     List<Entry> log() {
         Disk all = disk;
         for (Write write : unsynced) {
@@ -200,7 +205,9 @@ final class LiveServer implements Effect.Runner {
         return all.entries();
     }
 
-    /** Whether it can lose faith in its leader before it campaigns. */
+    /**
+     * Returns whether this follower can stop hearing its leader before its election timer fires.
+     */
     boolean hearsLeader() {
         return core.role() == Role.FOLLOWER
                 && core.leader() != null
@@ -208,24 +215,24 @@ final class LiveServer implements Effect.Runner {
     }
 
     int[] votes() {
-        return promises.votes(cast, disk.hardState());
+        return sentMessages.votes(cast, disk.hardState());
     }
 
-    /** The number of parts of each write that isn't durable yet. */
+    /** Returns the number of parts of each unsynced write. */
     int[] unsyncedParts() {
         return unsynced.stream().mapToInt(write -> Disk.parts(write.persist)).toArray();
     }
 
-    /** The messages that left during the last action. */
-    List<Cast.Flight> left() {
-        return left;
+    /** Returns the messages sent during the last action. */
+    List<SymbolTable.Envelope> sent() {
+        return sent;
     }
 
     List<Effect.ReadReady> readsReady() {
         return readsReady;
     }
 
-    /** Whether the last action had something written. */
+    /** Returns whether the last action caused a write. */
     boolean wrote() {
         return wrote;
     }
@@ -244,19 +251,19 @@ final class LiveServer implements Effect.Runner {
         if (effect.afterPersist() && last != null) {
             last.sends.add(effect);
         } else {
-            leave(effect);
+            transmit(effect);
         }
     }
 
     @Override
     public void apply(Effect.Apply effect) {
         for (Entry entry : effect.entries()) {
-            handed++;
-            if (entry.index() != handed || handed > core.commitIndex()) {
-                throw new Violation(id + " applies " + entry + " as entry " + handed);
+            dispatched++;
+            if (entry.index() != dispatched || dispatched > core.commitIndex()) {
+                throw new Violation(id + " applies " + entry + " as entry " + dispatched);
             }
         }
-        due.add(new Event.Applied(handed));
+        due.add(new Event.Applied(dispatched));
     }
 
     @Override
@@ -294,10 +301,10 @@ final class LiveServer implements Effect.Runner {
     @Override
     public void configurationChanged(Effect.ConfigurationChanged effect) {}
 
-    /** Logs stay far below the size at which a snapshot is taken, so none is asked for. */
+    /** Logs stay far below the snapshot threshold. */
     @Override
     public void snapshots(Effect.Snapshots effect) {
-        throw new IllegalStateException("no snapshot in an exploration: " + effect);
+        throw new IllegalStateException("unexpected snapshot task during exploration: " + effect);
     }
 
     @Override

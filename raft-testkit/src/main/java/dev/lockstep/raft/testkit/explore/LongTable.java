@@ -16,7 +16,7 @@ final class LongTable {
         return size;
     }
 
-    /** Whether it wasn't there. */
+    /** Returns whether the value is new. */
     boolean add(long value) {
         if (value == 0) {
             boolean added = !holdsZero;

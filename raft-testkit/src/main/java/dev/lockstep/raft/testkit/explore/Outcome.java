@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.explore;
 
-/** What an action did to one server. */
+/** The result of an action on one server. */
 final class Outcome {
     private final ServerState next;
     private final int[] sent;
@@ -8,9 +8,11 @@ final class Outcome {
     private final boolean wrote;
 
     /**
-     * @param sent the numbers of the messages that left, in their order
-     * @param reads number and index of each read that was answered
-     * @param wrote whether something was given to the disk
+     * Creates an outcome.
+     *
+     * @param sent the numbers of the messages sent, in order
+     * @param reads the number and index of each answered read
+     * @param wrote whether the action caused a write
      */
     Outcome(ServerState next, int[] sent, long[] reads, boolean wrote) {
         this.next = next;

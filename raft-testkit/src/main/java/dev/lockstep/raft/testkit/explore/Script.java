@@ -4,28 +4,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Leads a group from its founding to a state that is worth exploring from, by actions like any
- * other, so that it is reachable and judged.
+ * Drives a new group to an initial state with ordinary actions, so that the state is reachable and
+ * checked.
  */
 final class Script {
     private static final int ATTEMPTS = 3;
 
-    private final Space space;
+    private final StateSpace space;
     private final List<Integer> actions = new ArrayList<>();
     private int[] state;
 
-    Script(Space space) {
+    Script(StateSpace space) {
         this.space = space;
-        this.state = space.founded();
+        this.state = space.bootstrapped();
     }
 
-    /** One server is elected with the votes of some, and has said no more yet. */
+    /** Elects a server with the given votes, and delivers nothing that it sends as leader. */
     Script elect(int leader, int... voters) {
-        // Who is behind learns of a later term by its first attempt.
+        // A server in an old term learns the current one from its first attempt.
         for (int attempt = 0; !space.server(state, leader).leads(); ) {
             if (!deliverOne(leader, voters)) {
                 if (attempt == ATTEMPTS) {
-                    throw new IllegalStateException("server " + leader + " isn't elected");
+                    throw new IllegalStateException("server " + leader + " was not elected");
                 }
                 attempt++;
                 act(Action.of(Action.Kind.CAMPAIGN, leader, 0));
@@ -34,7 +34,7 @@ final class Script {
         return this;
     }
 
-    /** All that one server and some others have to say to each other arrives. */
+    /** Delivers messages between one server and the others until none is left. */
     Script talk(int server, int... others) {
         boolean more = true;
         while (more) {
@@ -43,7 +43,7 @@ final class Script {
         return this;
     }
 
-    /** What is on its way is lost. */
+    /** Drops all messages in flight. */
     Script lose() {
         for (int flight : space.flights(state)) {
             act(Action.of(Action.Kind.DROP, space.cast.flight(flight).to(), flight));
@@ -55,7 +55,7 @@ final class Script {
         return act(Action.of(Action.Kind.PROPOSE, leader, number));
     }
 
-    /** For the choices see {@link Cast#change}. */
+    /** For the choices see {@link SymbolTable#change}. */
     Script change(int leader, int choice) {
         return act(Action.change(leader, 0, choice));
     }
@@ -72,14 +72,13 @@ final class Script {
         return space.beginningAt(state);
     }
 
-    /** All that it did. */
     List<Integer> actions() {
         return actions;
     }
 
     private boolean deliverOne(int server, int... others) {
         for (int flight : space.flights(state)) {
-            Cast.Flight message = space.cast.flight(flight);
+            SymbolTable.Envelope message = space.cast.flight(flight);
             for (int other : others) {
                 if ((message.from() == server && message.to() == other)
                         || (message.from() == other && message.to() == server)) {
@@ -95,7 +94,7 @@ final class Script {
         actions.add(action);
         int[] next = space.after(state, action);
         if (next == null) {
-            throw new IllegalStateException("a script leads out of bounds");
+            throw new IllegalStateException("the script exceeds the bounds");
         }
         state = next;
         return this;

@@ -3,9 +3,9 @@ package dev.lockstep.raft.testkit.explore;
 import dev.lockstep.raft.model.Role;
 
 /**
- * One server in one distinct state: what the checks and the choice of actions need to know of it,
- * and the way to bring a live one there again. Logs are numbers of entries, see {@link Cast}; no
- * array is changed. Equal only to itself, since there is one for each state.
+ * One distinct state of one server: the values that checks and action selection need, and how to
+ * reproduce it. Logs are entry numbers from {@link SymbolTable}. Instances are immutable and unique
+ * per state, so they compare by identity.
  */
 final class ServerState {
     private final int number;
@@ -25,10 +25,12 @@ final class ServerState {
     private final int[] unsyncedParts;
 
     /**
-     * @param number its own, in the order of discovery
-     * @param start where its present life began
-     * @param before the number of the state before {@code action}; -1 just after the start
-     * @param action what led here from there
+     * Captures a live server's state.
+     *
+     * @param number the state's number, in order of discovery
+     * @param start the state at the server's last start
+     * @param before the number of the previous state; -1 directly after a start
+     * @param action the action that led here from the previous state
      */
     ServerState(
             int number,
@@ -37,7 +39,7 @@ final class ServerState {
             LiveServer.Start start,
             int before,
             int action,
-            Cast cast) {
+            SymbolTable cast) {
         this.number = number;
         this.digest = digest;
         this.start = start;
@@ -96,17 +98,16 @@ final class ServerState {
         return commit;
     }
 
-    /** The core's log, from index 1 on. */
+    /** Returns the core's log from index 1. */
     int[] log() {
         return log;
     }
 
-    /** The part of it, or of an earlier one, that the disk holds. */
+    /** Returns the log on disk, which may still have entries that the core has truncated. */
     int[] durable() {
         return durable;
     }
 
-    /** The one in force by its log. */
     Configuration configuration() {
         return configuration;
     }
@@ -115,22 +116,21 @@ final class ServerState {
         return ((configuration.voters() | configuration.outgoing()) >> server() & 1) != 0;
     }
 
-    /** By term the server that it voted for, -1 for none. */
+    /** Returns the server voted for in each term, or -1. */
     int[] votes() {
         return votes;
     }
 
-    /** Whether it can lose faith in its leader before it campaigns. */
+    /** See {@link LiveServer#hearsLeader}. */
     boolean hearsLeader() {
         return hearsLeader;
     }
 
-    /** Whether it leads and says that commits need a witness. */
     boolean runsOnWitness() {
         return runsOnWitness;
     }
 
-    /** The number of parts of each write that isn't durable yet. */
+    /** Returns the number of parts of each unsynced write. */
     int[] unsyncedParts() {
         return unsyncedParts;
     }

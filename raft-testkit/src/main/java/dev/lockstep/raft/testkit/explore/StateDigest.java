@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,60 +19,62 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A 64-bit digest of all that a core's behaviour depends on, read by reflection, so that a field
- * that is added to the core counts without being named here. What it leaves out is little:
+ * Computes a 64-bit digest of a core's state by reflection, so that new fields are included
+ * automatically. It omits only:
  *
  * <ul>
- *   <li>the options, which never change, and the random generator, of which only timeouts come;
- *   <li>absolute time: a field whose name ends with {@code Nanos} counts by its distance from the
- *       core's own now, and distances of an election timeout or more count as one, since the core
- *       compares with nothing longer. So a drawn timeout that isn't near doesn't count either;
- *   <li>array places behind the count of those in use, and sums of what is there anyway.
+ *   <li>the options, which never change, and the random generator, which only affects timeouts
+ *       here;
+ *   <li>absolute time: a field whose name ends in {@code Nanos} counts by its distance from the
+ *       core's current time. Distances of an election timeout or more are treated as equal, which
+ *       also hides a random timeout until it is near;
+ *   <li>unused array elements and derived sums.
  * </ul>
  *
- * Sets and maps count by content, whatever their order. A value of a class that it doesn't know
- * fails, rather than being left out. One thread at a time.
+ * <p>Sets and maps are digested regardless of order. An unknown class, including a lambda, causes
+ * an exception rather than being skipped. Not thread-safe.
  */
 final class StateDigest {
     private static final String OURS = "dev.lockstep.raft.";
+    private static final String CORE = RaftCore.class.getPackageName() + ".";
     private static final long NOTHING = 0x6e756c6cL;
 
-    /** Arrays that are longer than what they hold, and the fields that say how much it is. */
+    /** Partly used arrays, and the fields that hold their used length. */
     private static final Map<String, String> USED =
             Map.of("LogView.runIndex", "runs", "LogView.runTerm", "runs");
 
-    /** Follows from the entries beside it, and keeps what those had that are gone. */
+    /** Derived from the cached entries, but offset by entries that were evicted. */
     private static final Set<String> DERIVED = Set.of("LogView.bytesUpTo");
 
-    private static final Set<Class<?>> LEFT_OUT =
-            Set.of(RaftCore.class, RaftOptions.class, SplittableRandom.class);
+    private static final Set<Class<?>> LEFT_OUT = Set.of(RaftOptions.class, SplittableRandom.class);
 
     private final Map<Class<?>, Shape> shapes = new HashMap<>();
-    private final List<Object> path = new ArrayList<>();
+
+    /** The core's components in visiting order. Each is digested once, however many refer to it. */
+    private final IdentityHashMap<Object, Integer> visited = new IdentityHashMap<>();
+
     private final long farNanos;
     private long now;
 
     /**
-     * @param farNanos distances in time of this or more are all the same
+     * Creates a digest function.
+     *
+     * @param farNanos the distance from which all times are treated as equal
      */
     StateDigest(long farNanos) {
         this.farNanos = farNanos;
     }
 
-    /** One instance field, and the one that says how much of its array is in use, if it is so. */
+    /** An instance field and, for a partly used array, the field with its used length. */
     private record Slot(Field field, long salt, boolean isTime, @Nullable Field used) {}
 
-    private record Shape(long salt, List<Slot> slots) {}
+    private record Shape(long salt, boolean isComponent, List<Slot> slots) {}
 
-    /** The digest of a core and of what belongs to it outside of it. */
+    /** Returns the digest of a core and of related state outside it. */
     long of(RaftCore core, Object... rest) {
-        Shape shape = shapeOf(RaftCore.class);
-        for (Slot slot : shape.slots) {
-            if (slot.field.getName().equals("nowNanos")) {
-                now = longOf(slot.field, core);
-            }
-        }
-        long digest = fields(core, shape);
+        now = core.nowNanos();
+        visited.clear();
+        long digest = fields(core, shapeOf(RaftCore.class));
         for (Object one : rest) {
             digest = mix(digest, of(one));
         }
@@ -125,21 +128,22 @@ final class StateDigest {
             return fields(value, shapeOf(value.getClass()));
         }
         throw new IllegalStateException(
-                "the digest can't read a " + value.getClass().getName() + "; teach it");
+                "StateDigest does not support "
+                        + value.getClass().getName()
+                        + "; add a case for it");
     }
 
     private long fields(Object owner, Shape shape) {
-        for (int i = 0; i < path.size(); i++) {
-            if (path.get(i) == owner) {
-                return i; // who belongs to it knows it
+        if (shape.isComponent) {
+            Integer earlier = visited.putIfAbsent(owner, visited.size());
+            if (earlier != null) {
+                return earlier;
             }
         }
-        path.add(owner);
         long digest = shape.salt;
         for (Slot slot : shape.slots) {
             digest = mix(digest, slot.salt + slot(owner, slot));
         }
-        path.remove(path.size() - 1);
         return digest;
     }
 
@@ -158,7 +162,7 @@ final class StateDigest {
         return of(value);
     }
 
-    /** Both ends are far: what was long ago, and what is in the far future or never. */
+    /** Returns the distance from now, clamped to {@code farNanos} in both directions. */
     private long distance(long nanos) {
         if (nanos >= now) {
             return nanos - now >= farNanos || nanos - now < 0 ? farNanos : nanos - now;
@@ -217,9 +221,11 @@ final class StateDigest {
             }
             at = at.getSuperclass();
         }
-        // Reflection promises no order, and runs on other machines must count the same states.
+        // Reflection guarantees no order, and every machine must count the same states.
         slots.sort(Comparator.comparing(slot -> slot.field.getName()));
-        return new Shape(text(type.getName()), slots);
+        // Values count by content, so that it does not matter whether equal ones are shared.
+        boolean isComponent = type.getName().startsWith(CORE) && !type.isRecord();
+        return new Shape(text(type.getName()), isComponent, slots);
     }
 
     private static Slot slotOf(Class<?> owner, Field field) {
@@ -234,7 +240,7 @@ final class StateDigest {
             }
             return new Slot(field, text(name), isTime, count);
         } catch (NoSuchFieldException e) {
-            throw new IllegalStateException(owner + " has no field " + used + " any more", e);
+            throw new IllegalStateException(owner + " has no field " + used, e);
         }
     }
 
@@ -242,7 +248,7 @@ final class StateDigest {
         try {
             return field.getLong(owner);
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException(field + " is closed to the explorer", e);
+            throw new IllegalStateException("cannot access " + field, e);
         }
     }
 
@@ -250,7 +256,7 @@ final class StateDigest {
         try {
             return field.get(owner);
         } catch (IllegalAccessException e) {
-            throw new IllegalStateException(field + " is closed to the explorer", e);
+            throw new IllegalStateException("cannot access " + field, e);
         }
     }
 }

@@ -1,6 +1,6 @@
 package dev.lockstep.raft.testkit.explore;
 
-/** A promise that Raft makes is broken. */
+/** Signals that a safety property is violated. */
 final class Violation extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -1,5 +1,6 @@
 /**
- * Explores, breadth first and within bounds, every state that a few real cores can reach together.
+ * A bounded model checker that explores the states of a few real cores breadth first, on the
+ * caller's thread.
  */
 @NullMarked
 package dev.lockstep.raft.testkit.explore;

@@ -8,8 +8,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One command: words, and then {@code name=value} pairs, separated by blanks, such as {@code vote
- * node=2 from=1}. It remembers which of its parts were asked for, so that a misspelt one is found.
+ * Represents one scenario command: words and {@code name=value} pairs separated by whitespace, such
+ * as {@code vote node=2 from=1}. It tracks which arguments were read, so that misspelled ones are
+ * detected. Not thread-safe.
  */
 public final class Command {
     private final String text;
@@ -22,9 +23,9 @@ public final class Command {
     }
 
     /**
-     * Reads a line.
+     * Parses a line.
      *
-     * @throws IllegalArgumentException when a name is there twice
+     * @throws IllegalArgumentException if a key occurs twice
      */
     public static Command parse(String line) {
         Command command = new Command(line.strip());
@@ -40,27 +41,28 @@ public final class Command {
         return command;
     }
 
-    /** The first word. */
+    /** Returns the first word, or an empty string if there is none. */
     public String name() {
         return words.isEmpty() ? "" : words.get(0);
     }
 
     /**
-     * The word after the name and {@code at - 1} others.
+     * Returns a word.
      *
-     * @throws IllegalArgumentException when there are fewer words
+     * @param at the word's position; the name is at 0
+     * @throws IllegalArgumentException if there are too few words
      */
     public String word(int at) {
         if (at >= words.size()) {
-            throw new IllegalArgumentException(name() + " needs " + at + " words behind it");
+            throw new IllegalArgumentException(name() + " needs " + at + " words after it");
         }
         used.add(words.get(at));
         return words.get(at);
     }
 
     /**
-     * The command that stands behind the first word. What it was asked for counts as asked of this
-     * one.
+     * Returns the text after the first word as a new command, and marks all arguments of this one
+     * as read.
      */
     public Command behindName() {
         String rest = text.substring(name().length());
@@ -69,16 +71,16 @@ public final class Command {
         return parse(rest);
     }
 
-    /** Whether the word stands anywhere behind the name. */
+    /** Returns whether the word occurs after the name, alone or as a key. */
     public boolean has(String word) {
         used.add(word);
         return words.indexOf(word) > 0 || values.containsKey(word);
     }
 
     /**
-     * A value that must be there.
+     * Returns the value of a required key.
      *
-     * @throws IllegalArgumentException when it isn't
+     * @throws IllegalArgumentException if the key is missing
      */
     public String value(String key) {
         used.add(key);
@@ -94,9 +96,9 @@ public final class Command {
     }
 
     /**
-     * A number that must be there.
+     * Returns the numeric value of a required key.
      *
-     * @throws IllegalArgumentException when it isn't there, or no number
+     * @throws IllegalArgumentException if the key is missing or its value is not a number
      */
     public long number(String key) {
         String value = value(key);
@@ -112,9 +114,9 @@ public final class Command {
     }
 
     /**
-     * To be called when all that the command knows was asked for.
+     * Checks that every argument has been read.
      *
-     * @throws IllegalArgumentException when something is left
+     * @throws IllegalArgumentException if one has not
      */
     public void requireAllUsed() {
         for (String word : words.subList(Math.min(1, words.size()), words.size())) {
@@ -125,7 +127,7 @@ public final class Command {
 
     private void requireUsed(String part) {
         if (!used.contains(part)) {
-            throw new IllegalArgumentException(name() + " doesn't know '" + part + "'");
+            throw new IllegalArgumentException(name() + " does not accept '" + part + "'");
         }
     }
 

@@ -27,44 +27,45 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Drives a few cores by text. Nothing happens but what a command says: disks sync, messages arrive
- * and time passes when they are told to.
+ * Runs scenario commands on a few protocol cores. Disks sync, messages arrive and time passes only
+ * when a command says so. Not thread-safe.
  *
  * <pre>
- * cluster 1,2,w3                     who founded the group; a name that begins with w is a witness's
+ * cluster 1,2,w3                  sets the initial voters; a name starting with w is a witness
  * options inflight=2 uncommitted=200 append=300 snapshot=500 kept=0 chunk=5 followers leases
- *                                    before the nodes; each may be left out
- * node 2 [term=3] [vote=1] [log=1:1,1:2]    a core with that on its disk; a founder, or an outsider
- * node 3 empty [incarnation=9]       one that knows of no founding; in the place of the former, if any
- * MESSAGE node=2 from=1 [incarnation=9] …   one message, as {@link MessageText} writes them
- * deliver from=1 to=2 [count=1]      what is on its way from one to the other, the oldest first
- * drop from=1 to=2 [count=1]         loses it instead
- * exchange [without=3]               delivers, persists and loads until all is quiet; what is for the
- *                                    others is lost
- * run ms=500 [without=3] [showing=X] time passes for all, and after each heartbeat interval they exchange;
- *                                    prints the lines with an X
- * persisted node=2 [all]             the oldest persist is durable, or all of them
- * attest node=2 term=1 last=1:4      a token comes back once more
- * propose node=2 id=7 text=x         a client's command
- * read node=2 id=7 [by-lease]        a client's read
- * transfer node=2 id=7 target=1      leadership is to be handed over
- * change node=2 id=7 remove=3        the membership is to change, as {@link MembershipText} writes it
- * loaded node=2 from=1 [count=9]     the disk answers a load with what it holds
- * applied node=2 index=4             the state machine has got so far
- * snapshot node=2                    somebody wants a snapshot
- * written node=2 [fails]             what is to be written first of snapshots is durable, or can't be
- * advance node=2 ms=1500             time passes for one
- * timeout node=2                     so much of it that its next deadline is reached
- * connected node=2 peer=1            a connection is there
- * disconnected node=2 peer=1         it is gone
- * suspected node=2 host=1            that host isn't heard any more
- * resign node=2                      it is about to be closed
- * restart node=2                     it forgets what isn't durable
- * fail node=2                        its disk fails for good
- * show node=2                        prints its state
- * members node=2                     prints the last configuration that it told of
- * disk node=2                        prints the term and the entries that are durable
- * quiet …                            before any command: prints nothing
+ *                                 sets options, each optional, for nodes created later
+ * node 2 [term=3] [vote=1] [log=1:1,1:2]    creates a core with this durable state
+ * node 3 empty [incarnation=9]    creates or replaces a core, without a bootstrap record
+ * MESSAGE node=2 from=1 [incarnation=9] …   injects a message; see {@link MessageText}
+ * deliver from=1 to=2 [count=1]   delivers messages in flight, oldest first
+ * drop from=1 to=2 [count=1]      drops them instead
+ * exchange [without=3]            delivers, persists and loads until nothing is pending;
+ *                                 drops messages to the excluded nodes
+ * run ms=500 [without=3] [showing=X]        advances time, with an exchange after each
+ *                                 heartbeat interval; prints the lines that contain X
+ * persisted node=2 [all]          completes the oldest persist, or all
+ * attest node=2 term=1 last=1:4   injects a persist token
+ * propose node=2 id=7 text=x      proposes a command
+ * read node=2 id=7 [by-lease]     requests a read
+ * transfer node=2 id=7 target=1   requests a leadership transfer
+ * change node=2 id=7 remove=3     requests a membership change; see {@link MembershipText}
+ * loaded node=2 from=1 [count=9]  completes a load with the durable entries
+ * applied node=2 index=4          reports the state machine's progress
+ * hashed node=2 index=4 [log=1] [sessions=1] [machine=1]    reports a state hash
+ * snapshot node=2                 requests a snapshot
+ * written node=2 [fails]          completes or fails the oldest snapshot write
+ * advance node=2 ms=1500          advances one node's time
+ * timeout node=2                  advances it to the node's next deadline
+ * connected node=2 peer=1         reports a new connection
+ * disconnected node=2 peer=1      reports a broken connection
+ * suspected node=2 host=1         reports a suspected host
+ * resign node=2                   reports that the node is about to close
+ * restart node=2                  restarts the node from its durable state
+ * fail node=2                     fails its disk permanently
+ * show node=2                     prints its state
+ * members node=2                  prints the last configuration that it reported
+ * disk node=2                     prints its durable term and entries
+ * quiet …                         runs any command without output
  * </pre>
  */
 public final class CoreInterpreter implements ScenarioInterpreter {
@@ -76,7 +77,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
     private RaftOptions options =
             RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(5)).build();
 
-    /** A world without nodes. */
+    /** Creates an interpreter with no nodes. */
     public CoreInterpreter() {}
 
     @Override
@@ -144,7 +145,8 @@ public final class CoreInterpreter implements ScenarioInterpreter {
             case "restart" -> node.restart();
             case "fail" ->
                     node.step(
-                            new Event.Failed(new Fault(Fault.Code.STORAGE_FAILED, "told to fail")));
+                            new Event.Failed(
+                                    new Fault(Fault.Code.STORAGE_FAILED, "injected failure")));
             case "show" -> show(node);
             case "members" -> node.members();
             case "disk" -> node.disk();
@@ -210,7 +212,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
                             .filter(p -> p.to().node().equals(to))
                             .findFirst()
                             .orElseThrow(
-                                    () -> new IllegalArgumentException("nothing is on its way"));
+                                    () -> new IllegalArgumentException("no message is in flight"));
             from.outbox().remove(posted);
             if (arrives) {
                 lines.add(arrive(posted));
@@ -269,7 +271,7 @@ public final class CoreInterpreter implements ScenarioInterpreter {
                 return join(lines);
             }
         }
-        throw new IllegalArgumentException("not quiet after " + MAX_ROUNDS + " rounds");
+        throw new IllegalArgumentException("work is still pending after " + MAX_ROUNDS + " rounds");
     }
 
     private String arrive(ScenarioNode.Posted posted) {

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Writes effects and messages as scenario files show them: short, with nothing drawn at random. */
+/** Formats effects and messages for scenario files, briefly and without random values. */
 final class EffectText {
     private EffectText() {}
 
@@ -54,7 +54,7 @@ final class EffectText {
                 + (send.afterPersist() ? " after-persist" : "");
     }
 
-    /** The message's name and parts, such as {@code VoteReply(term=4, granted=true)}. */
+    /** Formats a message, for example {@code VoteReply(term=4, granted=true)}. */
     static String of(Message message) {
         if (message instanceof FoundingState) {
             return "FoundingState";
@@ -62,7 +62,7 @@ final class EffectText {
         List<String> parts = new ArrayList<>();
         for (RecordComponent component : message.getClass().getRecordComponents()) {
             String value = value(message, component);
-            if (!value.equals(EntryKind.COMMAND.name())) { // as what is forwarded mostly is
+            if (!value.equals(EntryKind.COMMAND.name())) { // omit the usual kind
                 parts.add(component.getName() + "=" + value);
             }
         }
@@ -73,7 +73,7 @@ final class EffectText {
         return replica == null ? "none" : replica.node().value();
     }
 
-    /** Who belongs to the group, such as {@code voters=1,2 outgoing=1,2,3}. */
+    /** Formats a membership, for example {@code voters=1,2 outgoing=1,2,3}. */
     static String of(Membership membership) {
         StringBuilder text = new StringBuilder("voters=").append(nodes(membership.voters()));
         append(text, " outgoing=", membership.outgoing());
@@ -101,12 +101,12 @@ final class EffectText {
         return "#" + ticket.id() + (origin == null ? "" : " of " + node(origin));
     }
 
-    /** Positions, with the commands' text: {@code [1:2 'x', 2:3 no-op]}. */
+    /** Formats entries, for example {@code [1:2 'x', 2:3 NO_OP]}. */
     static String entries(List<Entry> entries) {
         return entries.stream().map(EffectText::entry).collect(Collectors.joining(", ", "[", "]"));
     }
 
-    /** A command whose text is its position needs no other text. */
+    /** Omits a command's text if it equals its position. */
     private static String entry(Entry entry) {
         String position = entry.position().toString();
         if (entry.kind() == EntryKind.CONFIGURATION) {

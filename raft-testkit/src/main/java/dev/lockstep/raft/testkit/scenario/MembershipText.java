@@ -47,7 +47,10 @@ final class MembershipText {
         return listed(text, "\\+").stream().map(node -> replica(node, 0)).toList();
     }
 
-    /** With the incarnation where its short text shows it; a witness is known by its name. */
+    /**
+     * Puts the incarnation in the bits that the short form prints. A name starting with w is a
+     * witness.
+     */
     static ReplicaId replica(String node, long incarnation) {
         long kind = node.startsWith("w") ? (long) ReplicaId.WITNESS_VERSION << 12 : 0;
         return new ReplicaId(NodeId.of(node), new UUID(incarnation << 32 | kind, 0));

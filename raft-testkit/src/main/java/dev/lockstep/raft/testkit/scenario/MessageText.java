@@ -49,13 +49,13 @@ import org.jspecify.annotations.Nullable;
  * install term=4 position=3:5 [base=4] [source=1]    an offer of a snapshot
  * </pre>
  *
- * An entry is written as its position, which is its command's text too; an {@code n} behind it
- * makes it a no-op, and {@code (1+2+3)} a configuration, as {@link MembershipText} writes it.
+ * An entry is written as its position, which is its command's text too; an {@code n} after it makes
+ * it a no-op, and {@code (1+2+3)} a configuration, as {@link MembershipText} writes it.
  */
 final class MessageText {
     private MessageText() {}
 
-    /** Null when the command is no message. */
+    /** Returns the message that the command describes, or null if it is not a message. */
     static @Nullable Message read(Command command) {
         String name = command.name();
         if (!command.has("term") || !command.has("from")) {

@@ -7,19 +7,17 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A scenario as it is written down. Each block is comments and commands, a line {@code ----}, the
- * expected output, and a blank line or the end of the file:
+ * Represents a parsed scenario file. Each block consists of comments and commands, a {@code ----}
+ * line, the expected output, and a blank line or the end of the file:
  *
  * <pre>
  * # why this block is here
  * vote node=2 from=1 term=4
  * ----
  * 2: send 1 after-persist VoteReply(term=4, granted=true)
- *
  * </pre>
  *
- * Where a block prints more than one paragraph, its blank lines stand as a dot alone in the
- * expected output.
+ * <p>A blank line in the expected output is written as a single dot. Instances are immutable.
  */
 public final class ScenarioFile {
     private static final String RULE = "----";
@@ -34,11 +32,11 @@ public final class ScenarioFile {
     }
 
     /**
-     * A part with one expectation.
+     * Commands and their expected output.
      *
-     * @param line where it begins, counted from 1
-     * @param source comments, blank lines and commands, as they stand in the file
-     * @param expected lines
+     * @param line the first line number, counted from 1
+     * @param source the comments, blank lines and commands, verbatim
+     * @param expected the expected lines
      */
     record Block(int line, List<String> source, List<String> expected) {
         List<String> commands() {
@@ -50,11 +48,11 @@ public final class ScenarioFile {
     }
 
     /**
-     * Reads and divides a file.
+     * Reads and parses a file.
      *
-     * @throws IllegalArgumentException when commands stand at its end without an expectation; the
-     *     message names the file and line
-     * @throws IOException when it can't be read
+     * @throws IllegalArgumentException if the file ends with commands that have no expected output;
+     *     the message names the file and line
+     * @throws IOException if the file cannot be read
      */
     public static ScenarioFile read(Path path) throws IOException {
         List<Block> blocks = new ArrayList<>();
@@ -90,9 +88,9 @@ public final class ScenarioFile {
     }
 
     /**
-     * Runs all blocks on one interpreter and compares.
+     * Runs all blocks on the interpreter and checks their output.
      *
-     * @throws AssertionError at the first block that prints something else
+     * @throws AssertionError at the first block whose output differs
      */
     public void run(ScenarioInterpreter interpreter) {
         for (Block block : blocks) {
@@ -108,16 +106,15 @@ public final class ScenarioFile {
                                 + String.join("\n  ", block.expected)
                                 + "\n but it was:\n  "
                                 + String.join("\n  ", printed)
-                                + "\n(-Dscenario.rewrite=true writes what it was into the file)");
+                                + "\n(-Dscenario.rewrite=true saves the actual output)");
             }
         }
     }
 
     /**
-     * Runs all blocks on one interpreter and writes what they print into the file as what is
-     * expected.
+     * Runs all blocks on the interpreter and saves their output in the file as the expected output.
      *
-     * @throws IOException when the file can't be written
+     * @throws IOException if the file cannot be written
      */
     public void rewrite(ScenarioInterpreter interpreter) throws IOException {
         List<String> lines = new ArrayList<>();

@@ -1,14 +1,13 @@
 package dev.lockstep.raft.testkit.scenario;
 
-/** Runs the commands of one scenario, one after the other, on a world of its own. */
+/** Runs the commands of one scenario in order, on one thread, and keeps that scenario's state. */
 @FunctionalInterface
 public interface ScenarioInterpreter {
     /**
      * Runs one command.
      *
-     * @return what happened: lines, without a newline at the end; empty when there is nothing to
-     *     say
-     * @throws IllegalArgumentException when it is no command; the message says why
+     * @return the output lines without a trailing newline; may be empty
+     * @throws IllegalArgumentException if the command is invalid
      */
     String run(Command command);
 }

@@ -24,14 +24,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One core with a disk that becomes durable only when the scenario says so, and messages that wait
- * until the scenario delivers them.
- */
+/** A core whose writes become durable, and whose messages are delivered, only on command. */
 final class ScenarioNode implements Effect.Runner {
     private static final long MILLI = 1_000_000;
 
-    /** What the disk holds. */
+    /** The log on disk. */
     private final List<Entry> durable = new ArrayList<>();
 
     private LogPosition base = LogPosition.ZERO;
@@ -53,10 +50,10 @@ final class ScenarioNode implements Effect.Runner {
     private int persists;
     private int lives;
 
-    /** A message on its way. */
+    /** A message in flight. */
     record Posted(ReplicaId from, ReplicaId to, Message message) {}
 
-    /** A message that leaves once so many persists are durable. */
+    /** A message that is sent once this many persists are durable. */
     private record Waiting(int persists, Effect.Send send) {}
 
     ScenarioNode(
@@ -86,7 +83,7 @@ final class ScenarioNode implements Effect.Runner {
         return core;
     }
 
-    /** Messages that have left and were not delivered. */
+    /** Returns the messages sent and not yet delivered. */
     List<Posted> outbox() {
         return outbox;
     }
@@ -95,7 +92,7 @@ final class ScenarioNode implements Effect.Runner {
         return !unsynced.isEmpty();
     }
 
-    /** Lets something happen; the answer says what came of it. */
+    /** Handles an event and returns its effects as text. */
     String step(Event event) {
         core.step(nowMillis * MILLI, nowMillis, event);
         return drain();
@@ -106,17 +103,17 @@ final class ScenarioNode implements Effect.Runner {
         return step(Event.Wake.INSTANCE);
     }
 
-    /** Time goes on until the core's own deadline. */
+    /** Advances time to the core's deadline. */
     String timeout() {
         long deadline = core.deadlineNanos();
         if (deadline == RaftCore.NO_DEADLINE) {
-            throw new IllegalArgumentException(id.node() + " waits for no time");
+            throw new IllegalArgumentException(id.node() + " has no timer running");
         }
         nowMillis = Math.max(nowMillis, (deadline + MILLI - 1) / MILLI);
         return step(Event.Wake.INSTANCE);
     }
 
-    /** The oldest persist, or all of them, become durable. */
+    /** Completes the oldest persist, or all of them. */
     String persisted(boolean all) {
         if (unsynced.isEmpty()) {
             throw new IllegalArgumentException(id.node() + " has nothing to make durable");
@@ -165,7 +162,7 @@ final class ScenarioNode implements Effect.Runner {
         return snapshots.isWaiting();
     }
 
-    /** The oldest that is to be written of snapshots is, or can't be. */
+    /** Completes or fails the oldest snapshot write. */
     String written(boolean well) {
         if (!snapshots.isWaiting()) {
             throw new IllegalArgumentException(id.node() + " has nothing to write");
@@ -173,12 +170,12 @@ final class ScenarioNode implements Effect.Runner {
         return step(new Event.Snapshots(snapshots.written(well)));
     }
 
-    /** A token comes again, or one that was kept back: what a slow disk may answer at any time. */
+    /** Injects a repeated or delayed persist token. */
     String attest(LogPosition last, long term) {
         return step(new Event.Persisted(new PersistToken(term, last)));
     }
 
-    /** The disk answers a load with what it holds now. */
+    /** Completes a load with the entries now on disk. */
     String loaded(long from, int count) {
         int first = (int) (from - base.index()) - 1;
         loads.removeIf(load -> load.from() == from);
@@ -190,12 +187,12 @@ final class ScenarioNode implements Effect.Runner {
         return !loads.isEmpty();
     }
 
-    /** The disk answers the oldest load with all that it holds. */
+    /** Completes the oldest load with all entries from its index on. */
     String loadOne() {
         return loaded(loads.remove().from(), durable.size());
     }
 
-    /** What a restart would find. */
+    /** Describes the durable state. */
     String disk() {
         return id.node()
                 + ": "
@@ -205,13 +202,13 @@ final class ScenarioNode implements Effect.Runner {
                 + EffectText.entries(durable);
     }
 
-    /** The configuration that it told of last, which is in force there. */
+    /** Describes the last configuration that the core reported. */
     String members() {
         Effect.ConfigurationChanged told = configuration;
         return id.node() + ": " + (told == null ? "none" : text(told));
     }
 
-    /** The process dies and comes back with what is durable. */
+    /** Crashes the node and restarts it from its durable state. */
     String restart() {
         unsynced.clear();
         waiting.clear();
@@ -356,7 +353,7 @@ final class ScenarioNode implements Effect.Runner {
     @Override
     public void configurationChanged(Effect.ConfigurationChanged effect) {
         configuration = effect;
-        if (effect.index() > 0) { // that of the founding is told at every start
+        if (effect.index() > 0) { // the initial one is reported at every start
             say("configuration " + text(effect));
         }
     }

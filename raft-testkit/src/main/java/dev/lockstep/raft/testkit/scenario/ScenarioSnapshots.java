@@ -13,10 +13,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The snapshots of one node of a scenario: files of ten bytes, no two the same, that are durable
- * when the scenario says so.
- */
+/** One scenario node's snapshots: distinct ten-byte files that become durable on command. */
 final class ScenarioSnapshots implements SnapshotTask.Runner {
     private static final int BYTES = 10;
 
@@ -27,13 +24,15 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
     private final Consumer<String> output;
     private final Sender sender;
 
-    /** Takes a message that is to leave. */
+    /** Sends a chunk. */
     interface Sender {
         void send(SnapshotTask.SendChunk work, SnapshotChunk chunk);
     }
 
     /**
-     * @param files what every file of the whole scenario stands for
+     * Creates an empty store.
+     *
+     * @param files the metadata of all snapshot files in the scenario
      */
     ScenarioSnapshots(
             int node, Map<SnapshotId, SnapshotMeta> files, Consumer<String> output, Sender sender) {
@@ -55,7 +54,7 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
         return !waiting.isEmpty();
     }
 
-    /** The oldest that waits to be written is durable, or can't be written. */
+    /** Completes or fails the oldest pending write. */
     SnapshotEvent written(boolean well) {
         SnapshotTask work = waiting.removeFirst();
         if (work instanceof SnapshotTask.Take take) {
@@ -75,7 +74,7 @@ final class ScenarioSnapshots implements SnapshotTask.Runner {
         }
         SnapshotMeta meta = files.get(chunk.id());
         if (meta == null) {
-            throw new IllegalArgumentException("nobody has made " + chunk.id());
+            throw new IllegalArgumentException("no node has taken snapshot " + chunk.id());
         }
         publish(chunk.id(), meta);
         return new SnapshotEvent.Received(chunk.id(), meta);

@@ -8,19 +8,21 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 
-/** Makes a test of each scenario file of a folder, for a {@code @TestFactory}. */
+/** Creates a test for each scenario file in a folder, for use in a {@code @TestFactory}. */
 public final class Scenarios {
-    /** The system property that makes each test write its file anew instead of comparing. */
+    /**
+     * The system property that makes each test update its expected output instead of checking it.
+     */
     public static final String REWRITE = "scenario.rewrite";
 
     private Scenarios() {}
 
     /**
-     * One test for each {@code .txt} file, by name.
+     * Returns one test per {@code .txt} file, sorted by name.
      *
-     * @param folder in the source tree, so that rewriting changes the sources
-     * @param worlds a new interpreter for each file
-     * @throws IOException when the folder can't be read
+     * @param folder a folder in the source tree, so that rewriting updates the sources
+     * @param worlds supplies a new interpreter for each file
+     * @throws IOException if the folder cannot be read
      */
     public static Stream<DynamicTest> in(Path folder, Supplier<ScenarioInterpreter> worlds)
             throws IOException {

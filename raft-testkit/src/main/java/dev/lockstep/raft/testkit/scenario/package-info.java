@@ -1,4 +1,7 @@
-/** Scenarios: text files of commands and the output that is expected of each block of them. */
+/**
+ * Runs scenarios: text files of commands and their expected output. Everything runs on the test's
+ * thread.
+ */
 @NullMarked
 package dev.lockstep.raft.testkit.scenario;
 

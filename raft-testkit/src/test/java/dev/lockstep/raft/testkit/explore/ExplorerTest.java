@@ -23,7 +23,7 @@ class ExplorerTest {
 
     @ParameterizedTest
     @EnumSource
-    void noPromiseIsBrokenInTheNearestStates(Scene scene) {
+    void noPromiseIsBrokenInTheNearestStates(Model scene) {
         Explorer explorer = new Explorer(scene, 75_000, out);
         assertThat(explorer.run()).as("%s", printed).isNull();
         assertThat(explorer.states()).isGreaterThanOrEqualTo(75_000);
@@ -32,7 +32,7 @@ class ExplorerTest {
 
     @Test
     void whatIsBoundedEnds() {
-        Explorer explorer = new Explorer(Scene.THREE_SERVERS, NO_EVENTS, 1_000_000, out);
+        Explorer explorer = new Explorer(Model.THREE_SERVERS, NO_EVENTS, 1_000_000, out);
         assertThat(explorer.run()).as("%s", printed).isNull();
         assertThat(explorer.isComplete()).isTrue();
         assertThat(explorer.states()).isBetween(1_000L, 100_000L);
@@ -44,7 +44,7 @@ class ExplorerTest {
     }
 
     private List<Long> figures() {
-        Explorer explorer = new Explorer(Scene.FOUR_SERVERS_CHANGE, 20_000, out);
+        Explorer explorer = new Explorer(Model.FOUR_SERVERS_CHANGE, 20_000, out);
         explorer.run();
         return List.of(explorer.states(), explorer.transitions(), (long) explorer.depth());
     }
@@ -67,11 +67,11 @@ class ExplorerTest {
     @Tag("slow")
     void statesThatCountAsOneBehaveAsOne(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
-        Scene scene = seed % 2 == 0 ? Scene.FOUR_SERVERS_CHANGE : Scene.THREE_SERVERS;
-        Space space = new Space(scene.cast(), scene.bounds());
+        Model scene = seed % 2 == 0 ? Model.FOUR_SERVERS_CHANGE : Model.THREE_SERVERS;
+        StateSpace space = new StateSpace(scene.cast(), scene.bounds());
         StateDigest digest = new StateDigest(space.cast.options.electionTimeout().toNanos());
         for (int way = 0; way < 150; way++) {
-            int[] state = space.founded();
+            int[] state = space.bootstrapped();
             List<LiveServer> live = new ArrayList<>();
             for (int i = 0; i < scene.size; i++) {
                 LiveServer.Start start = space.server(state, i).start();
@@ -89,12 +89,12 @@ class ExplorerTest {
     }
 
     private static int[] walk(
-            Space space, int[] state, List<LiveServer> live, SplittableRandom random) {
+            StateSpace space, int[] state, List<LiveServer> live, SplittableRandom random) {
         List<Integer> actions = new ArrayList<>();
         List<int[]> states = new ArrayList<>();
         space.successors(
                 state,
-                new Space.Successors() {
+                new StateSpace.Successors() {
                     @Override
                     public void next(int action, int[] next) {
                         actions.add(action);

@@ -2,7 +2,6 @@ package dev.lockstep.raft.testkit.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.RaftCore;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
@@ -16,11 +15,14 @@ class StateDigestTest {
     /** What may differ between states that count as one, and why. */
     private static final Set<String> MAY_DIFFER =
             Set.of(
-                    "RaftCore.options", // never changes
-                    "RaftCore.random", // only draws timeouts, and any timer may fire at any time
-                    "RaftCore.nowNanos", // all times count by their distance from it
+                    "Environment.options", // never changes
+                    "Environment.random", // only draws timeouts, and any timer may fire at any time
+                    "Environment.nowNanos", // all times count by their distance from it
                     "LogView.bytesUpTo", // sums of what the ring holds
                     "ElectionTimer.deadlineNanos"); // far, until it is near
+
+    /** The digest reads the time through these references, so only their contents are altered. */
+    private static final Set<String> PATH_TO_CLOCK = Set.of("RaftCore.state", "RaftState.env");
 
     private final Set<String> altered = new TreeSet<>();
     private final Set<String> unseen = new TreeSet<>();
@@ -28,10 +30,10 @@ class StateDigestTest {
     /** Every field of every object of the core's, in every server with which ways begin. */
     @Test
     void coresThatDifferInOneFieldDiffer() throws IllegalAccessException {
-        for (Scene scene : Scene.values()) {
-            Space space = new Space(scene.cast(), scene.bounds());
+        for (Model scene : Model.values()) {
+            StateSpace space = new StateSpace(scene.cast(), scene.bounds());
             StateDigest digest = new StateDigest(space.cast.options.electionTimeout().toNanos());
-            for (Beginning beginning : scene.beginnings()) {
+            for (InitialState beginning : scene.beginnings()) {
                 Script script = new Script(space);
                 beginning.play(script);
                 for (int i = 0; i < scene.size; i++) {
@@ -43,8 +45,11 @@ class StateDigestTest {
         assertThat(unseen).isEmpty();
         assertThat(altered)
                 .contains(
-                        "RaftCore.hardState",
-                        "OwnDisk.durableIndex",
+                        "TermState.hardState",
+                        "RoleManager.current",
+                        "Environment.wallMillis",
+                        "SnapshotTaker.wanted",
+                        "DurabilityTracker.durableIndex",
                         "LogView.lastIndex",
                         "LogView.runTerm",
                         "Progress.match",
@@ -96,7 +101,11 @@ class StateDigestTest {
         String name = field.getDeclaringClass().getSimpleName() + "." + field.getName();
         Object value = field.get(owner);
         boolean unused = value instanceof long[] && live.core().last().index() == 0;
-        if (value instanceof RaftCore || unused || MAY_DIFFER.contains(name)) {
+        if (unused || MAY_DIFFER.contains(name)) {
+            return;
+        }
+        if (PATH_TO_CLOCK.contains(name)) {
+            alter(live, value, done, digest);
             return;
         }
         long before = live.digest(digest);
@@ -119,11 +128,10 @@ class StateDigestTest {
     }
 
     /** Another value for it; null where a reference is to be null. */
-    private static Object other(LiveServer live, Field field, Object value)
-            throws IllegalAccessException {
+    private static Object other(LiveServer live, Field field, Object value) {
         if (value instanceof Long number) {
             // Times far away count as one, so this one is brought near.
-            return field.getName().endsWith("Nanos") ? now(live) - 1_000 : number + 1;
+            return field.getName().endsWith("Nanos") ? live.core().nowNanos() - 1_000 : number + 1;
         } else if (value instanceof Integer number) {
             return number - 1;
         } else if (value instanceof Boolean flag) {
@@ -134,15 +142,5 @@ class StateDigestTest {
             return others;
         }
         return null;
-    }
-
-    private static Long now(LiveServer live) throws IllegalAccessException {
-        try {
-            Field now = RaftCore.class.getDeclaredField("nowNanos");
-            now.setAccessible(true);
-            return now.getLong(live.core());
-        } catch (NoSuchFieldException e) {
-            throw new AssertionError(e);
-        }
     }
 }

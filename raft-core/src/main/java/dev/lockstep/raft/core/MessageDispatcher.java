@@ -1,0 +1,129 @@
+package dev.lockstep.raft.core;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.role.RaftState;
+import dev.lockstep.raft.core.role.RoleManager;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.EntryCopy;
+import dev.lockstep.raft.message.FetchEntry;
+import dev.lockstep.raft.message.FetchSnapshot;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.InstallPosition;
+import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestPreVote;
+import dev.lockstep.raft.message.RequestReadIndex;
+import dev.lockstep.raft.message.RequestSleep;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.ReplicaId;
+
+/** Routes received messages, and applies the rules on terms that hold in every role (§3.3). */
+final class MessageDispatcher {
+    private final RaftState state;
+    private final RoleManager roles;
+
+    MessageDispatcher(RaftState state, RoleManager roles) {
+        this.state = state;
+        this.roles = roles;
+    }
+
+    void receive(ReplicaId from, Message message) {
+        if (from.equals(state.env.self())) {
+            return;
+        }
+        if (from.equals(state.knownLeader.replica())) {
+            state.knownLeader.hint().heard();
+        }
+        if (message instanceof FoundingState theirs) {
+            if (!state.duplicates.haltIfDuplicate(from, theirs)) {
+                roles.current().onFoundingState(from, theirs);
+            }
+        } else if (!state.bootstrap.isComplete()) {
+            return; // no votes or acknowledgements until bootstrap is complete
+        } else if (state.duplicates.isSuspect(from, message)) {
+            return; // another group's log positions are meaningless here
+        } else if (message instanceof FetchSnapshot request) {
+            state.snapshotSender.onFetch(from, request);
+        } else if (message instanceof SnapshotChunk chunk) {
+            state.snapshotFetcher.onChunk(from, chunk);
+        } else if (message instanceof FetchEntry request) {
+            state.repair.onFetch(from, request);
+        } else if (message instanceof EntryCopy copy) {
+            state.repair.onCopy(copy);
+        } else if (message instanceof RequestPreVote request) {
+            state.votes.onRequestPreVote(from, request);
+        } else if (message instanceof RequestVote request
+                && request.term() >= state.terms.current()) {
+            if (state.votes.onRequestVote(from, request)) {
+                roles.current().onVoteGranted();
+            }
+        } else if (message.term() < state.terms.current()) {
+            onStaleTerm(from, message);
+        } else {
+            // A granted pre-vote carries a term that has not started yet.
+            if (message.term() > state.terms.current()
+                    && !(message instanceof PreVoteReply reply && reply.granted())) {
+                roles.becomeFollower(message.term());
+            }
+            roles.current().onMessage(from, message);
+        }
+    }
+
+    /**
+     * Handles a message of an older term. Requests get a response with the current term, so a stale
+     * leader steps down (§3.3). Responses are dropped.
+     *
+     * <p>The sender may already lead or campaign in the current term. A heartbeat response
+     * therefore carries round 0, since the old round could confirm later reads, and a vote request
+     * gets a response that counts in no election.
+     */
+    private void onStaleTerm(ReplicaId from, Message message) {
+        if (message instanceof AppendEntries append) {
+            state.outbox.send(
+                    from,
+                    new AppendRejected(
+                            state.terms.current(), append.previous().index(), LogPosition.ZERO));
+        } else if (message instanceof Heartbeat || message instanceof RequestVote) {
+            state.outbox.send(
+                    from,
+                    new HeartbeatReply(
+                            state.terms.current(),
+                            0,
+                            0,
+                            state.health.stalledMillis(),
+                            state.env.options().electionPriority()));
+        } else if (message instanceof InstallSnapshot offer) {
+            state.outbox.send(
+                    from,
+                    new AppendRejected(
+                            state.terms.current(), offer.position().index(), LogPosition.ZERO));
+        } else if (message instanceof InstallPosition offer) {
+            state.outbox.send(
+                    from,
+                    new AppendRejected(
+                            state.terms.current(),
+                            offer.meta().position().index(),
+                            LogPosition.ZERO));
+        } else if (message instanceof RequestSleep request) {
+            state.outbox.send(
+                    from, new SleepReply(state.terms.current(), request.attempt(), false));
+        } else if (message instanceof RequestReadIndex request) {
+            state.outbox.send(
+                    from, new ReadIndexReply(state.terms.current(), request.id(), false, 0));
+        } else if (message instanceof ForwardProposal forward) {
+            state.outbox.add(
+                    new Effect.Refused(
+                            new Ticket(from, forward.id()), Effect.Refused.Reason.NO_LEADER));
+        }
+    }
+}

@@ -1,0 +1,126 @@
+package dev.lockstep.raft.core;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.core.role.Leader;
+import dev.lockstep.raft.core.role.RaftState;
+import dev.lockstep.raft.core.role.RoleManager;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.model.WrittenLog;
+import java.util.List;
+
+/** Routes the results of log and snapshot I/O to the components and the role that wait for them. */
+final class StorageDispatcher {
+    private final RaftState state;
+    private final RoleManager roles;
+
+    StorageDispatcher(RaftState state, RoleManager roles) {
+        this.state = state;
+        this.roles = roles;
+    }
+
+    void onPersisted(PersistToken token) {
+        state.terms.persisted(token.term());
+        state.promises.durable(token.longestPromiseNanos());
+        state.health.disk.completed(state.env.now());
+        if (state.repair.durable(token.copies())) {
+            roles.current().acknowledgeAgain();
+        }
+        if (state.disk.persisted(token)) {
+            evict();
+        }
+        roles.current().onDurable();
+    }
+
+    void onSpaceChanged(LogRoom space) {
+        boolean resumed = state.disk.spaceChanged(space);
+        state.health.diskFull(state.disk.isFull());
+        if (state.disk.isFull() && roles.current() instanceof Leader) {
+            roles.current().onActivity(null, false); // wake up to transfer leadership
+        }
+        if (resumed) {
+            roles.current().acknowledgeAgain();
+        }
+    }
+
+    /**
+     * Resubmits the state that storage rejected, and entries once there is space. Messages that
+     * depended on the write are dropped.
+     */
+    void onWriteRejected(WrittenLog held) {
+        onSpaceChanged(LogRoom.DISK_FULL);
+        state.disk.withholdEntries();
+        state.log.resumeAfter(held);
+        state.corrupt.copiesRefused();
+        state.health.disk.forget();
+        state.outbox.dropDurableSends();
+        if (state.terms.current() > 0) {
+            state.terms.markDirty();
+        }
+        state.bootstrap.markDirty();
+        roles.current().acknowledgeAgain();
+    }
+
+    void onLoaded(Event.Loaded loaded) {
+        List<Entry> entries = state.log.stillHeld(loaded.entries());
+        state.commits.loaded(loaded.from(), entries);
+        roles.current().onLoaded(loaded.from(), entries);
+        if (state.repair.onLoaded(loaded.from(), entries)) {
+            roles.current().acknowledgeAgain();
+        }
+    }
+
+    /** Handles a load that failed because the entry is corrupt. */
+    void onCorrupt(LogPosition at, Fault why) {
+        state.commits.loaded(at.index(), List.of());
+        roles.current().onLoaded(at.index(), List.of());
+        boolean unusedRepaired = state.repair.onLoaded(at.index(), List.of());
+        if (at.index() > state.log.base().index() && state.log.holds(at)) {
+            state.repair.found(at.index(), why);
+            roles.current().onCorruption();
+            if (at.index() <= state.commits.dispatched()) {
+                state.snapshotTaker.requestWithoutTail(); // a local snapshot can replace the entry
+            }
+        }
+    }
+
+    /**
+     * Evicts committed, durable entries, which can be loaded again. Entries that nothing needs go
+     * immediately, so the garbage collector does not copy them. Entries waiting for the state
+     * machine have a higher limit.
+     */
+    void evict() {
+        long durable = state.disk.durableIndex();
+        long most =
+                (long) state.env.options().cacheBytes() + state.env.options().maxUncommittedBytes();
+        state.log.evict(
+                Math.min(durable, state.commits.dispatched()), state.env.options().cacheBytes());
+        state.log.evict(Math.min(durable, state.commits.committed()), most);
+        state.log.evict(Math.min(durable, roles.current().heldByAll(state.commits.applied())), 0);
+    }
+
+    void onSnapshotEvent(SnapshotEvent event) {
+        if (event instanceof SnapshotEvent.Taken taken) {
+            state.snapshotTaker.onTaken(taken.meta());
+        } else if (event instanceof SnapshotEvent.Failed) {
+            state.snapshotTaker.onFailed();
+        } else if (event instanceof SnapshotEvent.Stored stored) {
+            state.snapshotFetcher.onStored(stored);
+        } else if (event instanceof SnapshotEvent.Received received) {
+            state.snapshotFetcher.onEnd(received.id());
+            state.snapshotInstaller.install(received.meta());
+        } else if (event instanceof SnapshotEvent.Unusable unusable) {
+            state.snapshotFetcher.onEnd(unusable.id());
+        } else if (event instanceof SnapshotEvent.Damaged damaged) {
+            state.snapshotFetcher.onCorrupt(damaged.id());
+        } else if (event instanceof SnapshotEvent.Crowded) {
+            state.snapshotTaker.requestWithoutTail();
+        } else {
+            state.snapshotTaker.request();
+        }
+    }
+}

@@ -1,0 +1,95 @@
+package dev.lockstep.raft.core.divergence;
+
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.RoleTransitions;
+import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.StateHash;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps this replica's latest state hashes, and halts it if a majority computed different ones.
+ * This applies to the leader too.
+ */
+public final class DivergenceGuard {
+    private static final int KEPT = 8;
+
+    private final Environment env;
+    private final RoleTransitions transitions;
+    private final ArrayDeque<StateHash> own = new ArrayDeque<>(1);
+
+    /** Whether this replica's hash differed from the majority's. */
+    private boolean distrusted;
+
+    public DivergenceGuard(Environment env, RoleTransitions transitions) {
+        this.env = env;
+        this.transitions = transitions;
+    }
+
+    public boolean isDistrusted() {
+        return distrusted;
+    }
+
+    public void hashed(StateHash hash) {
+        own.addLast(hash);
+        if (own.size() > KEPT) {
+            own.removeFirst();
+        }
+    }
+
+    /**
+     * Checks a verdict against the local hash. A verdict on a hash that is no longer kept, or that
+     * an earlier process reported, has no effect.
+     */
+    public void onVerdict(StateVerdict verdict) {
+        StateHash mine = at(verdict.agreed().index());
+        StateHash.Part part = verdict.part();
+        if (mine != null && part.isIn(mine) && part.of(mine) != part.of(verdict.agreed())) {
+            distrusted = true;
+            transitions.halt(fault(part, mine, verdict.agreed()));
+        }
+    }
+
+    private @Nullable StateHash at(long index) {
+        for (StateHash hash : own) {
+            if (hash.index() == index) {
+                return hash;
+            }
+        }
+        return null;
+    }
+
+    private Fault fault(StateHash.Part part, StateHash mine, StateHash agreed) {
+        String evidence =
+                env.self()
+                        + " has hashes "
+                        + mine
+                        + ", but a majority of the full voters has "
+                        + agreed
+                        + ". ";
+        return switch (part) {
+            case LOG ->
+                    new Fault(
+                            Fault.Code.LOG_CORRUPT,
+                            evidence
+                                    + "This replica applied different entries from the "
+                                    + "majority, so neither its log nor its state can be "
+                                    + "trusted. It has stopped and must not vote again. Keep "
+                                    + "its directory as evidence, and start this node with an "
+                                    + "empty one.");
+            case SESSIONS, MACHINE ->
+                    new Fault(
+                            Fault.Code.STATE_DIVERGED,
+                            evidence
+                                    + "The logs are the same but the states differ: the state "
+                                    + "machine is not deterministic, or memory was corrupted. "
+                                    + "This replica has stopped because its results may be "
+                                    + "wrong. Its log is intact, but a recent snapshot may "
+                                    + "contain the difference and would be restored on "
+                                    + "reopening. Keep its directory as evidence, start from an"
+                                    + " empty one, and replace the node through a membership "
+                                    + "change.");
+        };
+    }
+}

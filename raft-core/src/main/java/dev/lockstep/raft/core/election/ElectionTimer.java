@@ -1,0 +1,52 @@
+package dev.lockstep.raft.core.election;
+
+import dev.lockstep.raft.core.log.DurabilityTracker;
+import dev.lockstep.raft.core.state.Environment;
+
+/**
+ * A randomized election timer. Each restart draws between one and two election timeouts, so split
+ * votes do not repeat. A server with lower priority waits up to one timeout longer, which is also
+ * the only cost if all preferred servers are down.
+ */
+public final class ElectionTimer {
+    private static final int HIGHEST_PRIORITY = 100;
+
+    private final Environment env;
+    private final DurabilityTracker disk;
+    private long deadlineNanos;
+
+    public ElectionTimer(Environment env, DurabilityTracker disk) {
+        this.env = env;
+        this.disk = disk;
+        restart();
+    }
+
+    public void restart() {
+        long timeout = env.electionTimeoutNanos();
+        // A replica with a full disk can lead, but would refuse all proposals.
+        int priority = disk.isFull() ? 0 : env.options().electionPriority();
+        long last = timeout * (HIGHEST_PRIORITY - priority);
+        deadlineNanos =
+                env.now() + timeout + env.random().nextLong(timeout) + last / HIGHEST_PRIORITY;
+    }
+
+    /** Expires within a heartbeat interval. Used when no other leader can exist. */
+    public void expedite() {
+        deadlineNanos = env.now() + env.random().nextLong(env.heartbeatNanos());
+    }
+
+    /** Expires within one election timeout. Used when other followers may also campaign now. */
+    public void restartSoon() {
+        deadlineNanos = env.now() + env.random().nextLong(env.electionTimeoutNanos());
+    }
+
+    /** Expires a short random delay after the given time. */
+    public void postpone(long untilNanos) {
+        expedite();
+        deadlineNanos += Math.max(0, untilNanos - env.now());
+    }
+
+    public long deadlineNanos() {
+        return deadlineNanos;
+    }
+}

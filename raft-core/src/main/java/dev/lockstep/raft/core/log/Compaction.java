@@ -1,0 +1,136 @@
+package dev.lockstep.raft.core.log;
+
+import java.util.ArrayDeque;
+import java.util.List;
+
+/**
+ * Measures the log for compaction (§5.1.3): the bytes dispatched since the last snapshot, and the
+ * index up to which the log may be compacted while retaining a tail for slightly lagging followers.
+ * A dead follower does not prevent compaction.
+ *
+ * <p>Bytes are counted as entries are dispatched to the state machine, so a restarted replica that
+ * replays the entries after its snapshot arrives at the same count.
+ */
+public final class Compaction {
+    /** The number of marks across the retained tail. */
+    private static final int MARKS = 16;
+
+    /** Without this limit, a short or empty tail would get one mark per entry. */
+    private static final int MAX_MARKS = 1024;
+
+    private final long keptBytes;
+
+    /** The distance between marks. */
+    private long markBytes;
+
+    /** Possible compaction points, ascending. */
+    private final ArrayDeque<Mark> marks = new ArrayDeque<>(1);
+
+    /** The bytes dispatched since startup. */
+    private long bytes;
+
+    /** The value of {@link #bytes} at the last snapshot attempt. */
+    private long bytesAtLast;
+
+    /** The index of the last snapshot attempt. */
+    private long lastIndex;
+
+    private record Mark(long index, long bytes) {}
+
+    public Compaction(long start, long keptBytes) {
+        this.keptBytes = keptBytes;
+        this.markBytes = keptBytes / MARKS;
+        this.lastIndex = start;
+        marks.add(new Mark(start, 0));
+    }
+
+    /** Counts dispatched entries that end at the index. */
+    void dispatched(long index, long entryBytes) {
+        bytes += entryBytes;
+        if (bytes - marks.getLast().bytes() >= Math.max(1, markBytes)) {
+            marks.addLast(new Mark(index, bytes));
+            if (marks.size() > MAX_MARKS) {
+                thinOut();
+            }
+        }
+    }
+
+    /**
+     * Keeps the mark of the snapshot in progress, because the log may be compacted exactly there.
+     */
+    private void thinOut() {
+        markBytes = (bytes - marks.getFirst().bytes()) / (MAX_MARKS / 2);
+        List<Mark> all = List.copyOf(marks);
+        marks.clear();
+        for (Mark mark : all) {
+            if (marks.isEmpty()
+                    || mark.bytes() - marks.getLast().bytes() >= markBytes
+                    || mark.index() == lastIndex) {
+                marks.addLast(mark);
+            }
+        }
+    }
+
+    int marks() {
+        return marks.size();
+    }
+
+    public long bytesSinceLast() {
+        return bytes - bytesAtLast;
+    }
+
+    /** Returns the index of the last snapshot attempt. */
+    public long lastIndex() {
+        return lastIndex;
+    }
+
+    /** Records the start of a snapshot that covers everything dispatched so far. */
+    public void taking(long index) {
+        bytesAtLast = bytes;
+        lastIndex = index;
+        if (marks.getLast().index() != index) {
+            marks.addLast(new Mark(index, bytes));
+        }
+    }
+
+    /**
+     * Returns the index up to which the log may be compacted once the snapshot is durable, and
+     * discards earlier marks.
+     */
+    public long cut(long snapshot) {
+        long end = bytesAt(snapshot);
+        Mark cut = marks.removeFirst();
+        while (!marks.isEmpty()
+                && marks.getFirst().index() <= snapshot
+                && end - marks.getFirst().bytes() >= keptBytes) {
+            cut = marks.removeFirst();
+        }
+        marks.addFirst(cut);
+        markBytes = keptBytes / MARKS;
+        return Math.min(cut.index(), snapshot);
+    }
+
+    /** Estimates the bytes dispatched after {@code from}, up to and including {@code to}. */
+    public long between(long from, long to) {
+        return bytesAt(to) - bytesAt(from);
+    }
+
+    private long bytesAt(long index) {
+        long at = 0;
+        for (Mark mark : marks) {
+            if (mark.index() > index) {
+                break;
+            }
+            at = mark.bytes();
+        }
+        return at;
+    }
+
+    /** Restarts the measurement at an installed snapshot. */
+    public void restartAt(long index) {
+        marks.clear();
+        marks.add(new Mark(index, bytes));
+        bytesAtLast = bytes;
+        lastIndex = index;
+    }
+}

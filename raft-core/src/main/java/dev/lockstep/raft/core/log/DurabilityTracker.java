@@ -1,0 +1,89 @@
+package dev.lockstep.raft.core.log;
+
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.LogRoom;
+
+/**
+ * Tracks how much of the log is durable locally and whether the disk accepts more.
+ * Acknowledgements, votes and quorums rely on this rather than on the log in memory.
+ */
+public final class DurabilityTracker {
+    private final TermState terms;
+    private final LogView log;
+
+    /**
+     * The last index confirmed durable in this term; 0 until the term's first persist completes.
+     */
+    private long durableIndex;
+
+    private LogRoom space = LogRoom.ENOUGH;
+    private boolean withholdsEntries;
+
+    public DurabilityTracker(TermState terms, LogView log) {
+        this.terms = terms;
+        this.log = log;
+    }
+
+    public long durableIndex() {
+        return durableIndex;
+    }
+
+    /** Returns the host's free-space status for the log. */
+    public LogRoom space() {
+        return space;
+    }
+
+    /** Returns whether the disk is too full for entries. Terms and votes can still be persisted. */
+    public boolean isFull() {
+        return space == LogRoom.DISK_FULL;
+    }
+
+    /**
+     * Returns whether storage rejected a write, so that entries are withheld until there is space.
+     */
+    boolean withholdsEntries() {
+        return withholdsEntries;
+    }
+
+    /**
+     * Returns the last position that this replica may claim to have: it is durable before any
+     * message that waits for the disk is sent. Later entries are treated as if lost in a restart.
+     */
+    public LogPosition writableLast() {
+        return withholdsEntries ? log.positionAt(log.submittedIndex()) : log.last();
+    }
+
+    /** Resets the durable index, which each term confirms again. */
+    public void newTerm() {
+        durableIndex = 0;
+    }
+
+    void truncatedFrom(long index) {
+        durableIndex = Math.min(durableIndex, index - 1);
+    }
+
+    /** Records a completed persist, and returns whether its position is still valid. */
+    public boolean persisted(PersistToken token) {
+        if (token.term() == terms.current() && log.holds(token.last())) {
+            durableIndex = Math.max(durableIndex, token.last().index());
+            return true;
+        }
+        return false;
+    }
+
+    /** Records the free-space status, and returns whether withheld entries may now be written. */
+    public boolean spaceChanged(LogRoom now) {
+        space = now;
+        if (withholdsEntries && !isFull()) {
+            withholdsEntries = false;
+            return true;
+        }
+        return false;
+    }
+
+    public void withholdEntries() {
+        withholdsEntries = true;
+    }
+}

@@ -1,0 +1,406 @@
+package dev.lockstep.raft.core.log;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.WrittenLog;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-memory view of the log: the term of every entry, run-length encoded, and a cache of the
+ * latest entries. Older entries are read with {@link Effect.Load}.
+ *
+ * <pre>
+ *   base ........... cacheFrom ........... persistFrom ......... last
+ *   | on disk only   | submitted, cached   | not yet submitted   |
+ * </pre>
+ */
+public final class LogView {
+    private static final int MIN_RING_SIZE = 4;
+
+    private final Configurations configurations;
+    private LogPosition base;
+
+    /** The base last submitted to storage. */
+    private LogPosition diskBase;
+
+    /**
+     * The first index and the term of each run after the base, ascending. The first {@code runs}
+     * elements are valid.
+     */
+    private long[] runIndex;
+
+    private long[] runTerm;
+    private int runs;
+
+    private long lastIndex;
+
+    /** A ring buffer of the entries from {@code cacheFrom} to {@code lastIndex}. */
+    private Entry[] ring = new Entry[MIN_RING_SIZE];
+
+    /** Cumulative sizes of the entries in the ring. */
+    private long[] bytesUpTo = new long[MIN_RING_SIZE];
+
+    private long cacheFrom;
+    private long cacheBytes;
+
+    private long persistFrom;
+    private long truncateFrom;
+    private long newestTimestampMillis;
+
+    public LogView(RecoveredReplica recovered, Configurations configurations) {
+        this.configurations = configurations;
+        base = recovered.base();
+        diskBase = base;
+        runs = recovered.terms().size();
+        runIndex = new long[Math.max(2, runs)];
+        runTerm = new long[Math.max(2, runs)];
+        for (int i = 0; i < runs; i++) {
+            runIndex[i] = recovered.terms().get(i).index();
+            runTerm[i] = recovered.terms().get(i).term();
+        }
+        lastIndex = recovered.lastIndex();
+        cacheFrom = lastIndex + 1;
+        persistFrom = lastIndex + 1;
+        newestTimestampMillis = recovered.lastTimestampMillis();
+    }
+
+    public LogPosition base() {
+        return base;
+    }
+
+    public long lastIndex() {
+        return lastIndex;
+    }
+
+    public LogPosition last() {
+        return lastIndex == base.index() ? base : new LogPosition(runTerm[runs - 1], lastIndex);
+    }
+
+    /** Returns an upper bound on every timestamp that has been in this log. */
+    public long newestTimestampMillis() {
+        return newestTimestampMillis;
+    }
+
+    /** Returns the term at the index, or -1 if it is before the base or after the last entry. */
+    public long termAt(long index) {
+        if (index == base.index()) {
+            return base.term();
+        }
+        if (index < base.index() || index > lastIndex) {
+            return -1;
+        }
+        if (index >= runIndex[runs - 1]) {
+            return runTerm[runs - 1];
+        }
+        int at = Arrays.binarySearch(runIndex, 0, runs, index);
+        return runTerm[at >= 0 ? at : -at - 2];
+    }
+
+    public boolean holds(LogPosition position) {
+        return termAt(position.index()) == position.term();
+    }
+
+    /**
+     * Returns the last position whose index and term do not exceed the given ones: the last at
+     * which this log may match a log that contains {@code position}.
+     */
+    public LogPosition lastAtOrBefore(LogPosition position) {
+        long index = Math.min(position.index(), lastIndex);
+        int run = runs - 1;
+        while (run >= 0 && (runIndex[run] > index || runTerm[run] > position.term())) {
+            index = Math.min(index, runIndex[run] - 1);
+            run--;
+        }
+        return run < 0 ? base : new LogPosition(runTerm[run], index);
+    }
+
+    /** Returns the last index at which this log may match that of the hint's sender. */
+    public long agreement(LogPosition hint) {
+        // Terms before the base are unknown, and any match there needs a snapshot anyway.
+        return hint.index() < base.index() ? hint.index() : lastAtOrBefore(hint).index();
+    }
+
+    public void append(Entry entry) {
+        assert entry.index() == lastIndex + 1 : entry + " appended after " + last();
+        assert entry.term() >= last().term() : entry + " appended after " + last();
+        if (runs == 0 || runTerm[runs - 1] != entry.term()) {
+            startRun(entry);
+        }
+        lastIndex = entry.index();
+        newestTimestampMillis = Math.max(newestTimestampMillis, entry.timestampMillis());
+        if (lastIndex - cacheFrom >= ring.length) {
+            growRing();
+        }
+        ring[slot(lastIndex)] = entry;
+        bytesUpTo[slot(lastIndex)] =
+                entry.weightBytes() + (lastIndex > cacheFrom ? bytesUpTo[slot(lastIndex - 1)] : 0);
+        cacheBytes += entry.weightBytes();
+        if (entry.kind() == EntryKind.CONFIGURATION) {
+            configurations.appended(entry);
+        }
+    }
+
+    /** Takes the timestamp and configuration from the replacement for a corrupt entry. */
+    public void repaired(Entry copy) {
+        newestTimestampMillis = Math.max(newestTimestampMillis, copy.timestampMillis());
+        if (copy.kind() == EntryKind.CONFIGURATION) {
+            configurations.repaired(copy);
+        }
+    }
+
+    /**
+     * Returns the prefix of loaded entries that is still in this log. Entries may have been
+     * overwritten or compacted since they were requested.
+     */
+    public List<Entry> stillHeld(List<Entry> entries) {
+        int end = 0;
+        while (end < entries.size()
+                && entries.get(end).index() > base.index()
+                && holds(entries.get(end).position())) {
+            end++;
+        }
+        return entries.subList(0, end);
+    }
+
+    /** Drops the entry at the index and all after it. */
+    void truncateFrom(long index) {
+        assert index > base.index() && index <= lastIndex
+                : "truncation from " + index + " in " + base + ".." + last();
+        for (long i = Math.max(index, cacheFrom); i <= lastIndex; i++) {
+            cacheBytes -= ring[slot(i)].weightBytes();
+            ring[slot(i)] = null;
+        }
+        configurations.truncatedFrom(index);
+        lastIndex = index - 1;
+        while (runs > 0 && runIndex[runs - 1] > lastIndex) {
+            runs--;
+        }
+        cacheFrom = Math.min(cacheFrom, index);
+        if (index < persistFrom) {
+            persistFrom = index;
+            truncateFrom = truncateFrom == 0 ? index : Math.min(truncateFrom, index);
+        }
+    }
+
+    /** Compacts the log up to a position that it contains and that a durable snapshot covers. */
+    void moveBase(LogPosition position) {
+        assert position.index() >= base.index() && holds(position)
+                : "base to " + position + " in " + base + ".." + last();
+        boolean onDisk =
+                position.index() < persistFrom
+                        && (truncateFrom == 0 || truncateFrom > position.index());
+        if (!onDisk) {
+            clearDisk(position);
+        }
+        for (long i = cacheFrom; i <= Math.min(position.index(), lastIndex); i++) {
+            cacheBytes -= ring[slot(i)].weightBytes();
+            ring[slot(i)] = null;
+        }
+        cacheFrom = Math.max(cacheFrom, position.index() + 1);
+        forgetRuns(position.index());
+        base = position;
+    }
+
+    /**
+     * Replaces the log up to a position with a durable snapshot. Later entries stay only if the log
+     * contains that position.
+     *
+     * @param timestampMillis an upper bound on the timestamps that the snapshot covers
+     */
+    void restartAt(LogPosition position, long timestampMillis) {
+        newestTimestampMillis = Math.max(newestTimestampMillis, timestampMillis);
+        if (holds(position)) {
+            moveBase(position);
+            return;
+        }
+        clearDisk(position);
+        Arrays.fill(ring, null);
+        cacheBytes = 0;
+        runs = 0;
+        base = position;
+        lastIndex = position.index();
+        cacheFrom = lastIndex + 1;
+        persistFrom = lastIndex + 1;
+    }
+
+    /** Discards the whole stored log, because it does not lead up to the position. */
+    private void clearDisk(LogPosition position) {
+        if (persistFrom > diskBase.index() + 1 || truncateFrom != 0) {
+            truncateFrom = diskBase.index() + 1;
+        }
+        persistFrom = Math.max(persistFrom, position.index() + 1);
+    }
+
+    private void forgetRuns(long upTo) {
+        int first = 0;
+        while (first < runs && (first + 1 < runs ? runIndex[first + 1] - 1 : lastIndex) <= upTo) {
+            first++;
+        }
+        runs -= first;
+        System.arraycopy(runIndex, first, runIndex, 0, runs);
+        System.arraycopy(runTerm, first, runTerm, 0, runs);
+        if (runs > 0) {
+            runIndex[0] = Math.max(runIndex[0], upTo + 1);
+        }
+    }
+
+    /** Returns the first cached index. */
+    public long cacheFrom() {
+        return cacheFrom;
+    }
+
+    public boolean caches(long index) {
+        return index >= cacheFrom && index <= lastIndex;
+    }
+
+    /** Returns the size of the log from a cached entry to the end. */
+    public long bytesFrom(long index) {
+        return bytes(index, lastIndex);
+    }
+
+    /** Returns the size of a range of cached entries, both ends included. */
+    long bytes(long from, long to) {
+        return bytesUpTo[slot(to)] - bytesUpTo[slot(from)] + cached(from).weightBytes();
+    }
+
+    public Entry cached(long index) {
+        assert caches(index)
+                : index + " is outside the cached range " + cacheFrom + ".." + lastIndex;
+        return ring[slot(index)];
+    }
+
+    /**
+     * Returns cached entries from {@code from} to at most {@code to}, within the size limit but at
+     * least one.
+     */
+    public List<Entry> cached(long from, long to, long maxBytes) {
+        long end = from;
+        long bytes = cached(from).weightBytes();
+        while (end < to && bytes + cached(end + 1).weightBytes() <= maxBytes) {
+            end++;
+            bytes += cached(end).weightBytes();
+        }
+        List<Entry> entries = new ArrayList<>((int) (end - from + 1));
+        for (long i = from; i <= end; i++) {
+            entries.add(cached(i));
+        }
+        return entries;
+    }
+
+    /** Evicts the oldest entries up to an index while the cache exceeds the limit. */
+    public void evict(long upTo, long limitBytes) {
+        while (cacheBytes > limitBytes && cacheFrom <= upTo && cacheFrom < persistFrom) {
+            cacheBytes -= ring[slot(cacheFrom)].weightBytes();
+            ring[slot(cacheFrom)] = null;
+            cacheFrom++;
+        }
+    }
+
+    /** Evicts all entries up to an index and shrinks the ring if it is empty. */
+    public void evictAll(long upTo) {
+        evict(upTo, 0);
+        if (cacheFrom > lastIndex && ring.length > MIN_RING_SIZE) {
+            ring = new Entry[MIN_RING_SIZE];
+            bytesUpTo = new long[MIN_RING_SIZE];
+        }
+    }
+
+    public long cacheBytes() {
+        return cacheBytes;
+    }
+
+    /** Returns whether a truncation or new base has yet to be submitted to storage. */
+    boolean isCut() {
+        return truncateFrom != 0 || !base.equals(diskBase);
+    }
+
+    /** Returns whether entries were appended since {@link #takeUnpersisted}. */
+    boolean hasUnsubmittedEntries() {
+        return persistFrom <= lastIndex;
+    }
+
+    /** Returns the last index submitted to storage. */
+    long submittedIndex() {
+        return persistFrom - 1;
+    }
+
+    /** Returns the position at an index of this log, including its base. */
+    public LogPosition positionAt(long index) {
+        return index == base.index() ? base : new LogPosition(termAt(index), index);
+    }
+
+    /**
+     * After storage rejected a write, resubmits everything after the last position that both logs
+     * contain. By the Log Matching Property they are equal up to there.
+     */
+    public void resumeAfter(WrittenLog disk) {
+        diskBase = disk.base();
+        long same = Math.min(lastIndex, disk.lastIndex());
+        while (same >= base.index() && disk.termAt(same) != termAt(same)) {
+            same--;
+        }
+        boolean leadsToBase = same >= base.index();
+        long kept = leadsToBase ? same : diskBase.index();
+        truncateFrom = disk.lastIndex() > kept ? kept + 1 : 0;
+        persistFrom = Math.max(same, base.index()) + 1;
+        assert persistFrom >= cacheFrom
+                : persistFrom + " is before the first cached index " + cacheFrom;
+    }
+
+    /** Returns and clears the first index that storage must truncate; 0 for none. */
+    long takeTruncation() {
+        long taken = truncateFrom;
+        truncateFrom = 0;
+        return taken;
+    }
+
+    /** Returns the base if it changed since the last call, otherwise null. */
+    @Nullable LogPosition takeBase() {
+        if (base.equals(diskBase)) {
+            return null;
+        }
+        diskBase = base;
+        return base;
+    }
+
+    /** Returns the entries not yet submitted to storage, and marks them as submitted. */
+    List<Entry> takeUnpersisted() {
+        if (persistFrom > lastIndex) {
+            return List.of();
+        }
+        List<Entry> entries = cached(persistFrom, lastIndex, Long.MAX_VALUE);
+        persistFrom = lastIndex + 1;
+        return entries;
+    }
+
+    private void startRun(Entry entry) {
+        if (runs == runIndex.length) {
+            runIndex = Arrays.copyOf(runIndex, 2 * runs);
+            runTerm = Arrays.copyOf(runTerm, 2 * runs);
+        }
+        runIndex[runs] = entry.index();
+        runTerm[runs] = entry.term();
+        runs++;
+    }
+
+    private int slot(long index) {
+        return (int) index & (ring.length - 1);
+    }
+
+    private void growRing() {
+        Entry[] old = ring;
+        long[] oldBytes = bytesUpTo;
+        ring = new Entry[2 * old.length];
+        bytesUpTo = new long[2 * old.length];
+        for (long i = cacheFrom; i < lastIndex; i++) {
+            ring[slot(i)] = old[(int) i & (old.length - 1)];
+            bytesUpTo[slot(i)] = oldBytes[(int) i & (old.length - 1)];
+        }
+    }
+}

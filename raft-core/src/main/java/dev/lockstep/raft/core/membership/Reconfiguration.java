@@ -1,0 +1,323 @@
+package dev.lockstep.raft.core.membership;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.log.CommitQueue;
+import dev.lockstep.raft.core.log.Configurations;
+import dev.lockstep.raft.core.log.LogView;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.state.BootstrapState;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.state.RoleTransitions;
+import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.MembershipFormat;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.quorum.Quorum;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a leader's membership changes (chapter 4), one at a time. A change of several voters goes
+ * through a joint configuration (§4.3), which this leader or the next leaves once it is committed.
+ * A change of at most one voter is made directly, because the old and new majorities then overlap.
+ *
+ * <p>Direct changes are safe only because none starts before the leader has committed an entry of
+ * its own term (the 2015 correction to §4.1). Two leaders that each change one voter of the same
+ * configuration could have disjoint majorities. Once a majority of that configuration has the later
+ * leader's entry, the earlier leader cannot be elected again.
+ */
+public final class Reconfiguration {
+    /** What a membership change needs from the leader. */
+    public interface Leadership {
+        /** Appends an entry in the leader's term. */
+        Entry append(EntryKind kind, Payload payload);
+
+        /** Returns whether leadership is about to move. */
+        boolean isHandingOver();
+
+        /** Asks a voter to start an election immediately. */
+        void askToCampaign(ReplicaId replica);
+    }
+
+    private final Environment env;
+    private final BootstrapState bootstrap;
+    private final TermState terms;
+    private final Outbox outbox;
+    private final Configurations configurations;
+    private final LogView log;
+    private final CommitQueue commits;
+    private final NonMembers nonMembers;
+    private final RoleTransitions transitions;
+    private final Leadership leader;
+    private final ProgressTracker followers;
+    private final List<CatchUp> catchUps = new ArrayList<>();
+
+    private boolean requestPending;
+    private long requestId;
+
+    /** When the configuration that removes this leader's vote was found committed. */
+    private long retiringNanos = Environment.NO_DEADLINE;
+
+    public Reconfiguration(
+            Environment env,
+            BootstrapState bootstrap,
+            TermState terms,
+            Outbox outbox,
+            Configurations configurations,
+            LogView log,
+            CommitQueue commits,
+            NonMembers nonMembers,
+            RoleTransitions transitions,
+            Leadership leader,
+            ProgressTracker followers) {
+        this.env = env;
+        this.bootstrap = bootstrap;
+        this.terms = terms;
+        this.outbox = outbox;
+        this.configurations = configurations;
+        this.log = log;
+        this.commits = commits;
+        this.nonMembers = nonMembers;
+        this.transitions = transitions;
+        this.leader = leader;
+        this.followers = followers;
+    }
+
+    /** Starts or refuses a requested change. */
+    public void change(long id, MembershipChange change) {
+        String busy = busy();
+        if (busy != null) {
+            outbox.add(new Effect.ChangeRefused(id, busy, true));
+            return;
+        }
+        completeRequest(); // the previous change may have committed since the last drain
+        Configurations.At current = configurations.current();
+        ChangePlan plan =
+                new ChangePlan(
+                        current.membership(),
+                        node -> recentNonMember(node, current.membership()),
+                        node -> nonMembers.on(node, current.membership()),
+                        this::hasCaughtUp);
+        String refusal = begin(id, change, plan);
+        if (refusal != null) {
+            outbox.add(new Effect.ChangeRefused(id, refusal, plan.lacksNewcomer()));
+        }
+    }
+
+    private @Nullable String begin(long id, MembershipChange change, ChangePlan plan) {
+        Configurations.At current = configurations.current();
+        if (change.expected() != MembershipChange.ANY && change.expected() != current.index()) {
+            return "the current configuration has index "
+                    + current.index()
+                    + ", not the expected "
+                    + change.expected()
+                    + ": "
+                    + current.membership();
+        }
+        String refusal = plan.refusal(change.steps());
+        if (refusal == null) {
+            refusal = quorumMissing(plan.target());
+        }
+        if (refusal == null) {
+            requestPending = true;
+            requestId = id;
+            enter(current.membership(), plan.target());
+        }
+        return refusal;
+    }
+
+    /**
+     * Returns the non-member recently heard from on the node. If there is none, queries the node so
+     * that a retry can succeed: a replica removed while it was down does not announce itself, and
+     * an old announcement may be from a directory that no longer exists.
+     */
+    private @Nullable ReplicaId recentNonMember(NodeId node, Membership membership) {
+        long since = env.now() - env.electionTimeoutNanos();
+        ReplicaId heard = nonMembers.on(node, membership, since);
+        if (heard == null) {
+            outbox.sendDurably(Outbox.anyOn(node), bootstrap.state(false));
+        }
+        return heard;
+    }
+
+    /** Returns why no change may start now, or null. */
+    private @Nullable String busy() {
+        Configurations.At current = configurations.current();
+        if (leader.isHandingOver()) {
+            return "leadership is being transferred; ask the next leader";
+        }
+        if (current.membership().isJoint() || current.index() > commits.committed()) {
+            return "another change is under way, at index " + current.index();
+        }
+        return commits.hasCommittedIn(terms.current())
+                ? null
+                : "this leader has not committed an entry of its own term yet; try "
+                        + "again in a moment";
+    }
+
+    /** Refuses a change after which the group could not commit. */
+    private @Nullable String quorumMissing(Membership target) {
+        long limit = env.electionTimeoutNanos();
+        long heard =
+                Quorum.reached(
+                        target,
+                        voter -> {
+                            Progress follower = followers.of(voter);
+                            return voter.equals(env.self()) || follower == null
+                                    ? env.now()
+                                    : follower.heardNanos();
+                        });
+        return env.now() - heard < limit
+                ? null
+                : "too few of the remaining voters "
+                        + target.voters()
+                        + " responded within the election timeout to form a quorum";
+    }
+
+    private void enter(Membership from, Membership to) {
+        append(differsInOneVoter(from, to) ? to : joint(from, to));
+    }
+
+    private static boolean differsInOneVoter(Membership from, Membership to) {
+        int differences = 0;
+        for (ReplicaId voter : from.voters()) {
+            differences += to.voters().contains(voter) ? 0 : 1;
+        }
+        for (ReplicaId voter : to.voters()) {
+            differences += from.voters().contains(voter) ? 0 : 1;
+        }
+        return differences <= 1;
+    }
+
+    private static Membership joint(Membership from, Membership to) {
+        return new Membership(to.voters(), from.voters(), to.learners(), to.joining());
+    }
+
+    private static Membership left(Membership joint) {
+        return new Membership(joint.voters(), List.of(), joint.learners(), joint.joining());
+    }
+
+    private void append(Membership next) {
+        leader.append(EntryKind.CONFIGURATION, MembershipFormat.encode(next));
+        followers.updateMembers();
+    }
+
+    // ---- automatic steps ----
+
+    /** Promotes joining learners that have caught up. Called once per heartbeat. */
+    public void onHeartbeat() {
+        followCatchUps();
+        if (busy() != null) {
+            return;
+        }
+        completeRequest();
+        Membership current = configurations.membership();
+        ChangePlan plan = new ChangePlan(current, node -> null, node -> null, this::hasCaughtUp);
+        boolean any = false;
+        for (ReplicaId joiner : current.joining()) {
+            if (hasCaughtUp(joiner) && plan.mayVote(joiner)) {
+                plan.promote(joiner);
+                any = true;
+            }
+        }
+        if (any) {
+            enter(current, plan.target());
+        }
+    }
+
+    private void followCatchUps() {
+        List<ReplicaId> learners = configurations.membership().learners();
+        catchUps.removeIf(known -> !learners.contains(known.learner.replica));
+        for (CatchUp known : catchUps) {
+            known.advance();
+        }
+        for (ReplicaId learner : learners) {
+            Progress follower = followers.of(learner);
+            if (follower != null && catchUpOf(learner) == null) {
+                catchUps.add(new CatchUp(env, log, follower));
+            }
+        }
+    }
+
+    private @Nullable CatchUp catchUpOf(ReplicaId learner) {
+        for (CatchUp known : catchUps) {
+            if (known.learner.replica.equals(learner)) {
+                return known;
+            }
+        }
+        return null;
+    }
+
+    private boolean hasCaughtUp(ReplicaId learner) {
+        CatchUp known = catchUpOf(learner);
+        return known != null && known.isDone();
+    }
+
+    /**
+     * Acts on a committed configuration: leaves a joint one, completes the request, and retires a
+     * leader that is no longer a voter.
+     *
+     * @return whether this leader has stepped down
+     */
+    public boolean advance() {
+        Configurations.At current = configurations.current();
+        if (current.index() > commits.committed() || !commits.hasCommittedIn(terms.current())) {
+            return false;
+        }
+        if (current.membership().isJoint()) {
+            if (!leader.isHandingOver()) {
+                append(left(current.membership()));
+            }
+            return false;
+        }
+        completeRequest();
+        return !current.membership().isVoter(env.self()) && retire();
+    }
+
+    /** Called when no change is under way. */
+    private void completeRequest() {
+        if (requestPending) {
+            requestPending = false;
+            Configurations.At made = configurations.current();
+            outbox.add(new Effect.ChangeDone(requestId, made.index(), made.membership()));
+        }
+    }
+
+    /** Returns whether no change is pending and no learner awaits promotion. */
+    public boolean isIdle() {
+        return !requestPending && busy() == null && configurations.membership().joining().isEmpty();
+    }
+
+    public boolean isRetiring() {
+        return retiringNanos != Environment.NO_DEADLINE;
+    }
+
+    /**
+     * A leader that is no longer a voter refuses new work, commits its remaining entries and asks
+     * the most up-to-date voter to campaign (§4.2.2). It steps down without waiting for the result.
+     */
+    private boolean retire() {
+        if (!isRetiring()) {
+            retiringNanos = env.now();
+        }
+        boolean tailCommitted = commits.committed() == log.lastIndex();
+        long patience = env.electionTimeoutNanos();
+        if (!tailCommitted && env.now() - retiringNanos < patience) {
+            return false;
+        }
+        Progress successor = followers.freshestVoter(null);
+        if (successor != null) {
+            leader.askToCampaign(successor.replica);
+        }
+        transitions.becomeFollower(terms.current());
+        return true;
+    }
+}

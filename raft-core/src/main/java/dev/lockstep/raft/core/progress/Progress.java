@@ -1,0 +1,363 @@
+package dev.lockstep.raft.core.progress;
+
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.ArrayDeque;
+import java.util.List;
+
+/**
+ * The leader's view of one follower's log and of the messages in flight to it.
+ *
+ * <p>While <em>probing</em>, the leader does not know where the logs match and sends one message at
+ * a time. While <em>replicating</em>, it pipelines within a window of messages and bytes.
+ */
+public final class Progress {
+    /** The value of {@link #promisedUntilNanos()} when there is no lease promise. */
+    public static final long NEVER = Long.MIN_VALUE;
+
+    private static final int MAX_DOUBLINGS = 4;
+
+    public final ReplicaId replica;
+
+    /** The follower has persisted the leader's log up to this index. Never decreases. */
+    private long match;
+
+    /** The match index at the last invariant check. */
+    private long matchBefore;
+
+    /**
+     * The next index to send. While replicating, the entries between match and next are in flight.
+     */
+    private long next;
+
+    private boolean probing = true;
+
+    /** Whether a probe is in flight. */
+    private boolean probeSent;
+
+    /**
+     * Whether sending is paused until {@link #tryAgain} because the transport rejected a message.
+     */
+    private boolean paused;
+
+    private final ArrayDeque<InFlight> window = new ArrayDeque<>(1);
+    private long inFlightBytes;
+
+    /** When the wait for the next acknowledgement began. */
+    private long waitingSinceNanos;
+
+    private final RetransmissionTimeout retransmission = new RetransmissionTimeout();
+
+    private long heardNanos;
+    private boolean replaced;
+    private long confirmedRound;
+
+    private long stalledMillis;
+    private int priority;
+
+    /** When the follower's lease promise expires, on the leader's clock. */
+    private long promisedUntilNanos = NEVER;
+
+    /** The first index being loaded from disk for this follower, or 0. */
+    private long loadingFrom;
+
+    /** When a snapshot was last offered; valid while {@code offers > 0}. */
+    private long offeredNanos;
+
+    /** The number of snapshot offers without a response. */
+    private int offers;
+
+    /** The index of the first snapshot offered, which the follower may still be fetching, or 0. */
+    private long fetching;
+
+    /** The last quiescence attempt that the follower accepted. */
+    private long quiescedIn;
+
+    private record InFlight(long last, long bytes) {}
+
+    public Progress(ReplicaId replica, long next, long nowNanos) {
+        this.replica = replica;
+        this.next = next;
+        this.heardNanos = nowNanos;
+    }
+
+    /** Returns whether another incarnation has taken this follower's node. */
+    public boolean isReplaced() {
+        return replaced;
+    }
+
+    void setReplaced(boolean value) {
+        replaced = value;
+    }
+
+    public long match() {
+        return match;
+    }
+
+    /** Checks that the match index has not decreased since the last call. */
+    public boolean matchHasNotGoneBack() {
+        boolean holds = match >= matchBefore;
+        matchBefore = match;
+        return holds;
+    }
+
+    public long next() {
+        return next;
+    }
+
+    public long heardNanos() {
+        return heardNanos;
+    }
+
+    public long confirmedRound() {
+        return confirmedRound;
+    }
+
+    public boolean isProbing() {
+        return probing;
+    }
+
+    public int inFlightMessages() {
+        return window.size();
+    }
+
+    long inFlightBytes() {
+        return inFlightBytes;
+    }
+
+    public void heard(long nowNanos) {
+        heardNanos = nowNanos;
+    }
+
+    public void quiesced(long attempt) {
+        quiescedIn = attempt;
+    }
+
+    public boolean quiescedIn(long attempt) {
+        return quiescedIn == attempt;
+    }
+
+    /**
+     * Returns whether the follower is healthy and matches up to the index with nothing in flight.
+     */
+    boolean isSettledAt(long index) {
+        return !replaced
+                && !probing
+                && window.isEmpty()
+                && match == index
+                && fetching == 0
+                && stalledMillis == 0;
+    }
+
+    public void confirmed(long round) {
+        confirmedRound = Math.max(confirmedRound, round);
+    }
+
+    public void health(long millis) {
+        stalledMillis = millis;
+    }
+
+    public void priority(int value) {
+        priority = value;
+    }
+
+    public long stalledMillis() {
+        return stalledMillis;
+    }
+
+    public int priority() {
+        return priority;
+    }
+
+    /** Compares possible leaders by priority, then by match index. */
+    public boolean isBetterThan(Progress other) {
+        return priority != other.priority ? priority > other.priority : match > other.match;
+    }
+
+    public long promisedUntilNanos() {
+        return promisedUntilNanos;
+    }
+
+    public void promised(long untilNanos) {
+        promisedUntilNanos = Math.max(promisedUntilNanos, untilNanos);
+    }
+
+    public void forgetPromise() {
+        promisedUntilNanos = NEVER;
+    }
+
+    /** Pauses sending while the entries from this index on are loaded. */
+    public void loading(long from) {
+        loadingFrom = from;
+    }
+
+    /** Ends the pause and returns whether the loaded entries are the next to send. */
+    public boolean loaded(long from) {
+        if (loadingFrom != from) {
+            return false;
+        }
+        loadingFrom = 0;
+        return from == next;
+    }
+
+    /** Returns whether another message may be sent. */
+    public boolean canSend(RaftOptions options) {
+        if (replaced || paused) {
+            return false;
+        }
+        if (loadingFrom == next) { // they differ if an acknowledgement overtook the load
+            return false;
+        }
+        return probing
+                ? !probeSent
+                : window.size() < options.maxInflightMessages()
+                        && inFlightBytes < options.maxInflightBytes();
+    }
+
+    /** Records an append, possibly empty, that starts at {@link #next}. */
+    public void sent(List<Entry> entries, long nowNanos) {
+        if (window.isEmpty() && !probeSent) {
+            waitingSinceNanos = nowNanos;
+            retransmission.sent(nowNanos);
+        }
+        if (probing) {
+            probeSent = true;
+            return;
+        }
+        long bytes = 0;
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += entries.get(i).weightBytes();
+        }
+        next += entries.size();
+        window.addLast(new InFlight(next - 1, bytes));
+        inFlightBytes += bytes;
+    }
+
+    /**
+     * Records that the transport rejected the append starting at this index. It and all later
+     * appends leave the window and are sent again after {@link #tryAgain}.
+     */
+    public void unsent(long from) {
+        if (from <= match || from > next || probing && from != next) {
+            return; // stale: the probe or the match index has moved since
+        }
+        paused = true;
+        retransmission.discardSample();
+        if (probing) {
+            probeSent = false;
+            return;
+        }
+        while (!window.isEmpty() && window.peekLast().last() >= from) {
+            inFlightBytes -= window.removeLast().bytes();
+        }
+        next = from;
+    }
+
+    /** Resumes sending, after a delay or an acknowledgement that shows the queue is draining. */
+    public void tryAgain() {
+        paused = false;
+    }
+
+    /** Records an acknowledgement, which may be delayed, duplicated or reordered. */
+    public void accepted(long index, long nowNanos) {
+        if (probing && index >= match) {
+            replicateFrom(Math.max(index, match) + 1);
+        }
+        tryAgain();
+        offers = index > match ? 0 : offers;
+        match = Math.max(match, index);
+        fetching = match >= fetching ? 0 : fetching;
+        next = Math.max(next, match + 1);
+        while (!window.isEmpty() && window.peekFirst().last() <= match) {
+            inFlightBytes -= window.removeFirst().bytes();
+            waitingSinceNanos = nowNanos;
+        }
+        retransmission.answered(nowNanos, !window.isEmpty());
+    }
+
+    /**
+     * Records that the follower rejected the append after {@code previous}.
+     *
+     * @param agreement the last index at which the logs may match, from the follower's hint
+     */
+    public void rejected(long previous, long agreement) {
+        if (previous <= match || (probing && previous != next - 1)) {
+            return; // stale: the probe or the match index has moved since
+        }
+        retransmission.discardSample();
+        probeFrom(Math.min(agreement, previous - 1) + 1);
+    }
+
+    /**
+     * Returns whether a snapshot offer is due. Offers to a silent follower back off exponentially.
+     */
+    public boolean mayBeOffered(long nowNanos, long patienceNanos) {
+        boolean heardSince = heardNanos >= offeredNanos;
+        long doublings = heardSince ? 0 : Math.min(offers - 1, MAX_DOUBLINGS);
+        return offers == 0 || nowNanos - offeredNanos >= patienceNanos << doublings;
+    }
+
+    /**
+     * Records a snapshot offer.
+     *
+     * @param snapshot the index of the offered snapshot
+     * @param base the base of the leader's log; an older snapshot is useless
+     */
+    public void offered(long nowNanos, long snapshot, long base) {
+        offers = heardNanos >= offeredNanos ? 1 : offers + 1;
+        offeredNanos = nowNanos;
+        fetching = fetching < base || fetching == 0 ? snapshot : fetching;
+    }
+
+    /** Returns the index of the offered snapshot that the follower does not have yet, or 0. */
+    public long fetching() {
+        return fetching;
+    }
+
+    /** Handles a new connection: messages in flight are lost and the timeout estimate is reset. */
+    public void connected() {
+        probeAgain();
+        retransmission.reset();
+    }
+
+    /** Probes again, because messages in flight may be lost. */
+    public void probeAgain() {
+        offers = 0;
+        if (!paused) { // if paused, nothing was sent, so this is no retransmission
+            retransmission.retransmitted();
+        }
+        tryAgain();
+        if (probing) {
+            probeSent = false;
+        } else {
+            probeFrom(match + 1);
+        }
+    }
+
+    /**
+     * Returns whether the retransmission timeout has expired.
+     *
+     * @param patienceNanos the minimum timeout
+     */
+    public boolean isStuck(long nowNanos, long patienceNanos) {
+        return (paused || probeSent || !window.isEmpty())
+                && nowNanos - waitingSinceNanos >= retransmission.timeoutNanos(patienceNanos);
+    }
+
+    private void probeFrom(long index) {
+        probing = true;
+        probeSent = false;
+        paused = false;
+        loadingFrom = 0;
+        window.clear();
+        inFlightBytes = 0;
+        next = Math.max(index, match + 1);
+    }
+
+    private void replicateFrom(long index) {
+        probing = false;
+        probeSent = false;
+        next = index;
+    }
+}

@@ -1,0 +1,89 @@
+package dev.lockstep.raft.core.read;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Lease;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.log.CommitQueue;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.message.ReadIndexReply;
+import org.jspecify.annotations.Nullable;
+
+/** Serves linearizable reads on the leader, by ReadIndex (§6.4) or under its lease (§6.4.1). */
+public final class ReadHandler {
+    private final TermState terms;
+    private final Outbox outbox;
+    private final CommitQueue commits;
+    private final ProgressTracker followers;
+    private final ReadQueue reads;
+    private final LeaderLease leases;
+
+    public ReadHandler(
+            TermState terms,
+            Outbox outbox,
+            CommitQueue commits,
+            ProgressTracker followers,
+            ReadQueue reads,
+            LeaderLease leases) {
+        this.terms = terms;
+        this.outbox = outbox;
+        this.commits = commits;
+        this.followers = followers;
+        this.reads = reads;
+        this.leases = leases;
+    }
+
+    /** Refuses a local or forwarded read, in any role. */
+    public static void refuse(Outbox outbox, long term, Ticket ticket) {
+        if (ticket.origin() == null) {
+            outbox.add(new Effect.ReadRefused(ticket.id()));
+        } else {
+            outbox.send(ticket.origin(), new ReadIndexReply(term, ticket.id(), false, 0));
+        }
+    }
+
+    /** Answers a read under the lease, or queues it for the next round. */
+    public void onRead(Ticket ticket, boolean byLease) {
+        Lease lease = byLease ? leases.lease() : null;
+        if (lease != null && commits.hasCommittedIn(terms.current())) {
+            answer(ticket, commits.committed(), lease);
+        } else if (reads.isFull()) {
+            refuse(outbox, terms.current(), ticket);
+        } else {
+            reads.add(ticket);
+        }
+    }
+
+    /** Starts a round for the new reads, and returns whether heartbeats must be sent for it. */
+    public boolean startRound() {
+        if (reads.hasFresh() && commits.hasCommittedIn(terms.current())) {
+            reads.seal(commits.committed());
+            return true;
+        }
+        return false;
+    }
+
+    /** Answers the reads whose round a quorum has confirmed. */
+    public void answerReads() {
+        if (reads.isWaiting()) {
+            long round = followers.reached(Long.MAX_VALUE, Progress::confirmedRound);
+            reads.confirmed(round, this::answer);
+        }
+    }
+
+    private void answer(ReadQueue.Sealed sealed) {
+        for (Ticket read : sealed.reads()) {
+            answer(read, sealed.index(), null);
+        }
+    }
+
+    private void answer(Ticket read, long index, @Nullable Lease lease) {
+        if (read.origin() == null) {
+            outbox.add(new Effect.ReadReady(read.id(), index, lease));
+        } else {
+            outbox.send(read.origin(), new ReadIndexReply(terms.current(), read.id(), true, index));
+        }
+    }
+}

@@ -1,0 +1,393 @@
+package dev.lockstep.raft.core.role;
+
+import dev.lockstep.raft.core.membership.WitnessBound;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bootstraps a group. The initial voters exchange their incarnations. The first by name, the
+ * coordinator, creates the bootstrap record with the voters and a random group UUID. Each voter
+ * persists and confirms the record, and becomes a follower once all have confirmed it.
+ *
+ * <p>The coordinator first queries all other known hosts, because the group may still exist there
+ * after its initial voters lost their directories.
+ *
+ * <p>No replica votes, acknowledges or campaigns earlier, and none accepts a second record. The
+ * first start therefore needs all initial voters, later starts need a majority, and wiped servers
+ * cannot bootstrap the group again. A replica that finds a complete record without itself follows
+ * as a non-member until it is added. That is the only option for a replica that was reset after
+ * losing state, since it may have bootstrapped the group before.
+ */
+public final class BootstrapRole extends RoleState {
+    /** The replicas known to have no record yet, including this one. */
+    private final TreeMap<NodeId, ReplicaId> newcomers = new TreeMap<>();
+
+    /** The replicas known to have persisted the same record, including this one. */
+    private final TreeMap<NodeId, ReplicaId> confirmed = new TreeMap<>();
+
+    /** The other hosts that have yet to tell the coordinator that they do not have the group. */
+    private final TreeSet<NodeId> silent = new TreeSet<>();
+
+    /** The connected hosts, and those that stayed silent during a long connection. */
+    private final TreeSet<NodeId> connected = new TreeSet<>();
+
+    /** Whether the queries have been outstanding for more than an election timeout. */
+    private boolean isLate;
+
+    private long nextRoundNanos;
+
+    /** The delay between rounds. It backs off so that thousands of groups can wait at once. */
+    private long waitNanos;
+
+    BootstrapRole(RaftState state, RoleManager roles) {
+        super(state, roles);
+        resetBackoff();
+        if (state.bootstrap.mayBootstrap()) {
+            newcomers.put(state.env.self().node(), state.env.self());
+        }
+        if (isCoordinator()) {
+            silent.addAll(state.bootstrap.others());
+        }
+        if (state.bootstrap.held() != null) {
+            confirmed.put(
+                    state.env.self().node(),
+                    state.env.self()); // recovered from disk, hence durable
+        }
+    }
+
+    @Override
+    public Role role() {
+        return Role.FOUNDING;
+    }
+
+    @Override
+    public long deadlineNanos() {
+        return nextRoundNanos;
+    }
+
+    @Override
+    public void onDeadline() {
+        long longestNanos = state.env.electionTimeoutNanos();
+        isLate = waitNanos == longestNanos;
+        nextRoundNanos = state.env.now() + waitNanos;
+        waitNanos = Math.min(2 * waitNanos, longestNanos);
+        tryCreateRecord();
+        finish();
+        for (NodeId node : state.bootstrap.initialNodes()) {
+            sendState(node);
+        }
+        if (isCoordinator()) {
+            silent.forEach(this::sendState);
+        }
+        if (isLate) {
+            state.notifier.waits(waitingWarning());
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        connected.add(peer);
+        if (isCoordinator() && !state.bootstrap.initialNodes().contains(peer)) {
+            silent.add(peer);
+        }
+        sendState(peer);
+    }
+
+    @Override
+    public void onDisconnected(NodeId peer) {
+        if (!isLate || !silent.contains(peer)) {
+            connected.remove(peer);
+        }
+    }
+
+    /**
+     * Gives the other hosts a full timeout from the moment when only their responses are missing.
+     */
+    private void askAgain() {
+        isLate = false;
+        resetBackoff();
+    }
+
+    @Override
+    public void onMessage(ReplicaId from, Message message) {
+        throw new AssertionError("a bootstrapping replica handles only bootstrap messages");
+    }
+
+    @Override
+    public void onFoundingState(ReplicaId from, FoundingState theirs) {
+        Founding held = state.bootstrap.held();
+        if (theirs.founding() == null) {
+            if (held == null) {
+                onNewcomer(from, theirs);
+            }
+        } else if (held == null) {
+            adopt(from, theirs.founding());
+        } else if (!held.sameAs(theirs.founding())) {
+            mismatch(from, "it has a different bootstrap record, " + describe(theirs.founding()));
+        } else {
+            confirmed.put(from.node(), from);
+            if (theirs.founding().complete()) {
+                complete();
+                return;
+            }
+            finish();
+        }
+        super.onFoundingState(from, theirs);
+    }
+
+    @Override
+    public void onDurable() {
+        // This role persists only the bootstrap record, so that record is now durable.
+        confirmed.put(state.env.self().node(), state.env.self());
+        finish();
+    }
+
+    private void onNewcomer(ReplicaId from, FoundingState theirs) {
+        if (theirs.initialNodes().equals(state.bootstrap.initialNodes())) {
+            boolean waited = !knowsInitialVoters();
+            newcomers.put(from.node(), from);
+            if (waited && isCoordinator() && knowsInitialVoters()) {
+                askAgain();
+            }
+        } else if (isInitialVoter() && theirs.initialNodes().contains(from.node())) {
+            mismatch(from, "it is configured with the initial voters " + theirs.initialNodes());
+            return;
+        }
+        silent.remove(from.node());
+        tryCreateRecord();
+    }
+
+    /** Also true if this replica may not bootstrap: it still searches for the existing group. */
+    private boolean isCoordinator() {
+        return state.bootstrap.held() == null
+                && state.env.self().node().equals(state.bootstrap.initialNodes().get(0));
+    }
+
+    private boolean knowsInitialVoters() {
+        return newcomers.keySet().containsAll(state.bootstrap.initialNodes());
+    }
+
+    /**
+     * A sole initial voter waits for every host, because one lost directory would be enough to
+     * bootstrap twice. Several would all have to lose theirs, so they skip hosts that stay
+     * unreachable; a dead host must not block every new group. A connected host that stays silent
+     * has the group and has not opened it yet.
+     */
+    private boolean haveOthersAnswered() {
+        return silent.isEmpty()
+                || (isLate
+                        && state.bootstrap.initialNodes().size() > 1
+                        && Collections.disjoint(silent, connected));
+    }
+
+    /** Creates the record once all incarnations are known and no other host has the group. */
+    private void tryCreateRecord() {
+        if (isCoordinator() && knowsInitialVoters() && haveOthersAnswered()) {
+            UUID uuid = new UUID(state.env.random().nextLong(), state.env.random().nextLong());
+            List<ReplicaId> voters =
+                    state.bootstrap.initialNodes().stream().map(newcomers::get).toList();
+            String refusal = WitnessBound.refusal(voters, List.of());
+            if (refusal != null) {
+                roles.halt(
+                        new Fault(
+                                Fault.Code.FOUNDING_MISMATCH,
+                                state.env.self()
+                                        + " cannot bootstrap its group: "
+                                        + refusal
+                                        + ". The group was not created. Open it with a state "
+                                        + "machine on more of the initial voters, using empty "
+                                        + "directories."));
+                return;
+            }
+            hold(new Founding(uuid, Membership.ofVoters(voters), false));
+        }
+    }
+
+    private void adopt(ReplicaId from, Founding theirs) {
+        ReplicaId listed = theirs.initial().on(state.env.self().node());
+        if (state.env.self().equals(listed) && theirs.complete()) {
+            roles.halt(
+                    new Fault(
+                            Fault.Code.LOG_REVERTED,
+                            state.env.self()
+                                    + " confirmed its group's bootstrap record earlier but no "
+                                    + "longer has it: its directory was replaced by an older "
+                                    + "copy. Acknowledged votes and entries are missing, so it "
+                                    + "must not vote. Nothing was changed. Restart with the "
+                                    + "most recent directory. Reported by "
+                                    + from
+                                    + "."));
+        } else if (state.env.self().equals(listed)) {
+            hold(new Founding(theirs.uuid(), theirs.initial(), false));
+        } else if (theirs.complete()) {
+            followAsNonMember(theirs);
+        } else if (listed != null) {
+            state.notifier.warn(listed); // not fatal: bootstrap may be complete elsewhere
+        } else if (isInitialVoter()) {
+            mismatch(
+                    from,
+                    "its bootstrap record does not include this node: "
+                            + theirs.initial().voters());
+        }
+    }
+
+    private boolean isInitialVoter() {
+        return state.bootstrap.mayBootstrap()
+                && state.bootstrap.initialNodes().contains(state.env.self().node());
+    }
+
+    /** Follows an existing group without a vote, until a membership change adds this replica. */
+    private void followAsNonMember(Founding theirs) {
+        state.bootstrap.hold(theirs);
+        state.configurations.begin(0, theirs.initial());
+        roles.becomeFollower(state.terms.current());
+    }
+
+    private void hold(Founding founding) {
+        state.bootstrap.hold(founding);
+        state.configurations.begin(0, founding.initial());
+        // The record is sent to all once it is durable, and again in each round.
+        resetBackoff();
+    }
+
+    /** Starts a round now and resets the backoff. */
+    private void resetBackoff() {
+        nextRoundNanos = state.env.now();
+        waitNanos = state.env.heartbeatNanos();
+    }
+
+    private void finish() {
+        Founding held = state.bootstrap.held();
+        if (held != null && confirmed.values().containsAll(held.initial().voters())) {
+            complete();
+        }
+    }
+
+    private void complete() {
+        state.bootstrap.complete();
+        for (NodeId node : state.bootstrap.initialNodes()) {
+            sendState(node);
+        }
+        roles.becomeFollower(state.terms.current());
+        state.duplicates.queryKnownHosts();
+        if (state.env.self().equals(firstLeader())) {
+            roles.current().expediteElection();
+        }
+    }
+
+    /**
+     * Derived from the group's UUID, which spreads the first leaders of many groups over the hosts.
+     */
+    private @Nullable ReplicaId firstLeader() {
+        List<ReplicaId> mayLead = new ArrayList<>();
+        for (ReplicaId voter : state.configurations.membership().voters()) {
+            if (!voter.isWitness()) {
+                mayLead.add(voter);
+            }
+        }
+        Founding held = state.bootstrap.held();
+        return held == null || mayLead.isEmpty()
+                ? null
+                : mayLead.get(Math.floorMod(held.uuid().hashCode(), mayLead.size()));
+    }
+
+    private void sendState(NodeId node) {
+        if (!node.equals(state.env.self().node())) {
+            // The peer's incarnation may still be unknown; messages are routed by node.
+            ReplicaId peer = newcomers.getOrDefault(node, Outbox.anyOn(node));
+            state.outbox.sendDurably(peer, state.bootstrap.state(false));
+        }
+    }
+
+    /** Returns the other nodes from which bootstrap still needs a response. */
+    public List<NodeId> awaited() {
+        TreeSet<NodeId> missing = new TreeSet<>(state.bootstrap.initialNodes());
+        missing.removeAll((state.bootstrap.held() == null ? newcomers : confirmed).keySet());
+        if (missing.isEmpty() && state.bootstrap.held() == null) {
+            missing.addAll(isCoordinator() ? silent : state.bootstrap.initialNodes().subList(0, 1));
+        }
+        missing.remove(state.env.self().node());
+        return List.copyOf(missing);
+    }
+
+    /** Returns a warning that names the missing hosts, or null if this replica waits for none. */
+    private @Nullable Fault waitingWarning() {
+        if (state.bootstrap.held() != null || !isInitialVoter()) {
+            return null;
+        }
+        TreeSet<NodeId> missing = new TreeSet<>(state.bootstrap.initialNodes());
+        missing.removeAll(newcomers.keySet());
+        if (!missing.isEmpty()) {
+            return waitsForInitialVoters(missing);
+        }
+        return isCoordinator() && !silent.isEmpty() ? waitsForOthers() : null;
+    }
+
+    private Fault waitsForInitialVoters(Set<NodeId> missing) {
+        return new Fault(
+                Fault.Code.FOUNDING_WAITS,
+                state.env.self()
+                        + " is one of the initial voters "
+                        + state.bootstrap.initialNodes()
+                        + " and waits for "
+                        + missing
+                        + " to open the group. The first start needs all of them; later starts "
+                        + "need a majority. Until then the group is not created and nothing is "
+                        + "acknowledged. Start those hosts and open the group there under the "
+                        + "same name.");
+    }
+
+    private Fault waitsForOthers() {
+        return new Fault(
+                Fault.Code.FOUNDING_WAITS,
+                state.env.self()
+                        + " cannot bootstrap its group until "
+                        + silent
+                        + " confirm that they do not have it. They may be members if the group "
+                        + "already exists and this directory replaced a lost one. Until then "
+                        + "the group is not created and nothing is acknowledged. Start those "
+                        + "hosts. If one is already running, it has the group, so open the "
+                        + "group there. If one is permanently gone or never existed, remove it "
+                        + "from this host's peers and restart.");
+    }
+
+    private void mismatch(ReplicaId from, String what) {
+        roles.halt(
+                new Fault(
+                        Fault.Code.FOUNDING_MISMATCH,
+                        state.env.self()
+                                + " is configured with the initial voters "
+                                + state.bootstrap.initialNodes()
+                                + " (bootstrap record: "
+                                + describe(state.bootstrap.held())
+                                + "), but "
+                                + from
+                                + " differs: "
+                                + what
+                                + ". This replica never acknowledged an entry. Give all initial"
+                                + " voters the same peers. If bootstrap was interrupted and one"
+                                + " of them lost its directory, empty the directories of all "
+                                + "initial voters and start again."));
+    }
+
+    private static String describe(@Nullable Founding founding) {
+        return founding == null
+                ? "none"
+                : founding.uuid() + " with voters " + founding.initial().voters();
+    }
+}

@@ -1,0 +1,411 @@
+package dev.lockstep.raft.core.role;
+
+import dev.lockstep.raft.core.election.ElectionTimer;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.membership.NonMemberAnnouncer;
+import dev.lockstep.raft.core.replication.AppendHandler;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.InstallPosition;
+import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestReadIndex;
+import dev.lockstep.raft.message.RequestSleep;
+import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.StateReport;
+import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.StateHash;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows the leader, passes its entries to {@link AppendHandler}, and campaigns when it falls
+ * silent.
+ */
+public final class Follower extends RoleState {
+    private final ElectionTimer timer;
+    private final NonMemberAnnouncer announcer;
+    private final AppendHandler appends;
+
+    /** The timer for an early campaign after the connection to the leader broke, or null. */
+    private @Nullable ElectionTimer hinted;
+
+    /**
+     * Whether this replica starts the group's first election, for which others may not be ready.
+     */
+    private boolean firstElection;
+
+    /** Whether this replica is quiescent and expects no heartbeats. */
+    private boolean quiescent;
+
+    Follower(RaftState state, RoleManager roles) {
+        super(state, roles);
+        timer = new ElectionTimer(state.env, state.disk);
+        announcer =
+                new NonMemberAnnouncer(
+                        state.env,
+                        state.bootstrap,
+                        state.outbox,
+                        state.knownLeader,
+                        state.configurations);
+        appends =
+                new AppendHandler(
+                        state.env,
+                        state.terms,
+                        state.outbox,
+                        state.health,
+                        state.log,
+                        state.disk,
+                        state.corrupt,
+                        state.commits,
+                        state.truncator,
+                        state.snapshots,
+                        roles);
+    }
+
+    @Override
+    public Role role() {
+        return Role.FOLLOWER;
+    }
+
+    @Override
+    public long deadlineNanos() {
+        if (quiescent) {
+            return Environment.NO_DEADLINE;
+        }
+        long next = Math.min(timer.deadlineNanos(), announcer.deadlineNanos());
+        next = Math.min(next, state.repair.deadlineNanos());
+        return hinted == null ? next : Math.min(next, hinted.deadlineNanos());
+    }
+
+    @Override
+    public void onEnter() {
+        Membership membership = state.configurations.membership();
+        if (!membership.isJoint() && membership.voters().equals(List.of(state.env.self()))) {
+            timer.expedite(); // the sole voter has no other leader to wait for
+        } else if (state.knownLeader.hasResigned()) {
+            timer.restartSoon();
+        }
+    }
+
+    @Override
+    void expediteElection() {
+        timer.expedite();
+        firstElection = true;
+    }
+
+    @Override
+    public void onDisconnected(NodeId peer) {
+        if (state.knownLeader.hint().disconnected(peer)
+                && state.knownLeader.hint().mayCampaignEarly()) {
+            hinted = new ElectionTimer(state.env, state.disk);
+            hinted.postpone(state.knownLeader.hint().activeNanos());
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        announcer.expedite();
+    }
+
+    @Override
+    public void onDeadline() {
+        if (announcer.deadlineNanos() <= state.env.now()) {
+            announcer.announce();
+        }
+        if (state.repair.deadlineNanos() <= state.env.now()) {
+            state.repair.requestCopies();
+        }
+        if (hinted != null && hinted.deadlineNanos() <= state.env.now()) {
+            hinted = null;
+            if (state.knownLeader.hint().isActive()
+                    && !state.promises.isActive()
+                    && !state.corrupt.exist()) {
+                state.knownLeader.hint().campaignedEarly();
+                campaign();
+                return;
+            }
+        }
+        if (timer.deadlineNanos() > state.env.now()) {
+            return;
+        }
+        if (state.promises.isActive()) {
+            timer.postpone(state.promises.untilNanos());
+            return;
+        }
+        timer.restart();
+        campaign();
+    }
+
+    @Override
+    public void onProcessPause() {
+        timer.restartSoon();
+    }
+
+    private void campaign() {
+        if (state.corrupt.exist()) {
+            forgetLeader(); // a silent leader cannot help with the repair
+            return; // a leader could not replicate entries that it cannot read
+        }
+        if (state.configurations.mayCampaign(state.env.self(), state.commits.committed())) {
+            roles.become(
+                    firstElection
+                            ? Candidate.first(state, roles)
+                            : Candidate.forPreVote(state, roles));
+        } else {
+            forgetLeader();
+            if (announcer.isMember()) {
+                announcer.announce(); // an unserved learner may have been removed
+            }
+        }
+    }
+
+    /** A replica that cannot campaign must still stop sending requests to a dead leader. */
+    private void forgetLeader() {
+        if (!state.knownLeader.isHeard()) {
+            state.knownLeader.forget();
+        }
+    }
+
+    @Override
+    public void onVoteGranted() {
+        timer.restart();
+    }
+
+    @Override
+    public void onMessage(ReplicaId from, Message message) {
+        if (message instanceof AppendEntries append) {
+            hear(from);
+            appends.onAppendEntries(from, append);
+        } else if (message instanceof Heartbeat heartbeat) {
+            onHeartbeat(from, heartbeat);
+        } else if (message instanceof RequestSleep request) {
+            onRequestSleep(from, request);
+        } else if (message instanceof InstallSnapshot offer) {
+            hear(from);
+            if (!appends.onInstallSnapshot(from, offer)) {
+                state.snapshotFetcher.onOffer(from, offer);
+            }
+        } else if (message instanceof InstallPosition offer) {
+            hear(from);
+            if (!appends.onInstallPosition(from, offer.meta()) && state.env.self().isWitness()) {
+                state.snapshotTaker.store(offer.meta());
+            }
+        } else if (message instanceof ReadIndexReply reply) {
+            onReadIndexReply(reply);
+        } else if (message instanceof TimeoutNow) {
+            // Learners and witnesses ignore the request.
+            boolean mayLead =
+                    state.configurations.membership().isVoter(state.env.self())
+                            && !state.env.self().isWitness();
+            if (mayLead && !state.corrupt.exist()) {
+                Candidate.startElection(state, roles, true);
+            }
+        } else if (message instanceof Resignation) {
+            if (state.knownLeader.resigns(from)) {
+                timer.restartSoon();
+            }
+        } else if (message instanceof StateVerdict verdict
+                && from.equals(state.knownLeader.replica())) {
+            state.divergence.onVerdict(verdict);
+        } else if (message instanceof RequestReadIndex request) {
+            super.onRead(new Ticket(from, request.id()), request.byLease());
+        } else if (message instanceof ForwardProposal forward) {
+            super.onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
+        }
+    }
+
+    void installed(long index) {
+        appends.installed(index, state.knownLeader.replica());
+    }
+
+    @Override
+    public void acknowledgeAgain() {
+        appends.acknowledgeAgain(state.knownLeader.replica());
+    }
+
+    /**
+     * Halts if the log has lost acknowledged entries. A heartbeat names only indexes that this
+     * replica acknowledged as durable in this term, and those are never truncated within the term.
+     */
+    private boolean isReverted(long acknowledged) {
+        boolean reverted =
+                acknowledged > state.log.lastIndex()
+                        && state.configurations.membership().contains(state.env.self());
+        if (reverted) {
+            roles.halt(
+                    new Fault(
+                            Fault.Code.LOG_REVERTED,
+                            state.env.self()
+                                    + " has acknowledged entries up to "
+                                    + acknowledged
+                                    + " in term "
+                                    + state.terms.current()
+                                    + ", but its log ends at "
+                                    + state.log.last()
+                                    + ": its directory was replaced by an older copy. "
+                                    + "Acknowledged votes and entries are missing, so it must "
+                                    + "not vote. Nothing was changed. Restart with the most "
+                                    + "recent directory. If that is lost, start with an empty "
+                                    + "one and replace the node through a membership change."));
+        }
+        return reverted;
+    }
+
+    private void onHeartbeat(ReplicaId from, Heartbeat heartbeat) {
+        if (isReverted(heartbeat.commit())) {
+            return;
+        }
+        hear(from);
+        if (!from.equals(state.knownLeader.replica())) {
+            return; // a promise to a resigned leader would only delay the election
+        }
+        state.knownLeader.cutOff(heartbeat.cutOff());
+        appends.commitTo(heartbeat.commit());
+        state.outbox.send(
+                from,
+                new HeartbeatReply(
+                        state.terms.current(),
+                        heartbeat.round(),
+                        state.promises.give(),
+                        state.health.stalledMillis(),
+                        state.env.options().electionPriority()));
+    }
+
+    // ---- quiescence ----
+
+    /** Quiesces if this replica is idle and has persisted and applied the leader's whole log. */
+    private void onRequestSleep(ReplicaId from, RequestSleep request) {
+        if (isReverted(request.last().index())) {
+            return;
+        }
+        hear(from);
+        quiescent = from.equals(state.knownLeader.replica()) && canQuiesce(request.last());
+        state.outbox.send(
+                from, new SleepReply(state.terms.current(), request.attempt(), quiescent));
+    }
+
+    private boolean canQuiesce(LogPosition last) {
+        return state.log.last().equals(last)
+                && state.commits.applied() == last.index()
+                && state.disk.durableIndex() == last.index()
+                && state.terms.isDurable()
+                && state.health.isIdle()
+                && state.snapshotsAreIdle()
+                && !state.knownLeader.isCutOff()
+                && !state.corrupt.exist()
+                && appends.hasAcknowledged()
+                && announcer.isMember();
+    }
+
+    @Override
+    public boolean isQuiescent() {
+        return quiescent;
+    }
+
+    /**
+     * Wakes and notifies the leader, which may be quiescent. If the leader is down, the election
+     * timer expires as usual.
+     */
+    @Override
+    public void onActivity(@Nullable ReplicaId by, boolean byClient) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (quiescent && leader != null) {
+            quiescent = false;
+            state.knownLeader.assumeHeard();
+            timer.restart();
+            if (!leader.equals(by)) {
+                state.outbox.send(leader, new SleepReply(state.terms.current(), 0, false));
+            }
+        }
+    }
+
+    /**
+     * Wakes if the leader's host is suspected. The timer is random, and the pre-vote is refused by
+     * replicas that hear the leader or do not suspect its host.
+     */
+    @Override
+    public void onSuspected(NodeId host) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (quiescent && leader != null && leader.node().equals(host)) {
+            quiescent = false;
+            state.knownLeader.cutOff(true);
+            timer.restartSoon();
+        }
+    }
+
+    @Override
+    public boolean awaitsDisk() {
+        return false;
+    }
+
+    private void hear(ReplicaId from) {
+        if (state.knownLeader.heard(from)) {
+            timer.restart();
+            hinted = null;
+        }
+    }
+
+    @Override
+    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader == null || ticket.origin() != null) {
+            super.onPropose(ticket, kind, payload);
+        } else {
+            state.outbox.add(
+                    new Effect.Forward(
+                            leader,
+                            new ForwardProposal(
+                                    state.terms.current(), ticket.id(), kind, payload)));
+        }
+    }
+
+    @Override
+    public void onRead(Ticket ticket, boolean byLease) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader == null) {
+            super.onRead(ticket, byLease);
+        } else {
+            state.outbox.send(
+                    leader, new RequestReadIndex(state.terms.current(), ticket.id(), byLease));
+        }
+    }
+
+    private void onReadIndexReply(ReadIndexReply reply) {
+        if (!reply.granted()) {
+            state.outbox.add(new Effect.ReadRefused(reply.id()));
+            return;
+        }
+        // The read index is committed; adopting it avoids waiting for the next heartbeat.
+        appends.commitTo(reply.index());
+        state.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));
+    }
+
+    @Override
+    public void onStateHash(StateHash hash) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader != null) {
+            state.outbox.send(leader, new StateReport(state.terms.current(), hash));
+        }
+    }
+
+    @Override
+    public void beforeDrain() {
+        appends.acknowledge();
+    }
+}

@@ -1,0 +1,599 @@
+package dev.lockstep.raft.core.role;
+
+import dev.lockstep.raft.core.divergence.StateComparison;
+import dev.lockstep.raft.core.election.LeaderTransfer;
+import dev.lockstep.raft.core.election.LeaderTransferPolicy;
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.log.LogTime;
+import dev.lockstep.raft.core.membership.Reconfiguration;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.read.LeaderLease;
+import dev.lockstep.raft.core.read.ReadHandler;
+import dev.lockstep.raft.core.read.ReadQueue;
+import dev.lockstep.raft.core.replication.Replicator;
+import dev.lockstep.raft.core.replication.WitnessReplication;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.message.AppendAccepted;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.InstallPosition;
+import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.RequestReadIndex;
+import dev.lockstep.raft.message.RequestSleep;
+import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.StateReport;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogRoom;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.StateHash;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Orders and replicates the entries of its term, commits those that a quorum has persisted, and
+ * confirms its leadership for reads.
+ */
+public final class Leader extends RoleState implements Reconfiguration.Leadership {
+    private final ProgressTracker followers;
+    private final LogTime time;
+    private final Reconfiguration reconfiguration;
+    private final ReadQueue reads = new ReadQueue();
+    private final LeaderLease leases;
+    private final ReadHandler readHandler;
+    private final LeaderTransferPolicy transferPolicy;
+    private final StateComparison comparison;
+    private final WitnessReplication witnesses;
+    private final Replicator replicator;
+    private final LeaderQuiescence quiescence;
+    private final long term;
+    private long uncommittedBytes;
+    private long nextHeartbeatNanos;
+    private @Nullable LeaderTransfer transfer;
+
+    Leader(RaftState state, RoleManager roles) {
+        super(state, roles);
+        term = state.terms.current();
+        followers =
+                new ProgressTracker(
+                        state.env, state.configurations, state.log, state.commits, reads);
+        time = new LogTime(state.log.newestTimestampMillis(), state.env.now());
+        reconfiguration =
+                new Reconfiguration(
+                        state.env,
+                        state.bootstrap,
+                        state.terms,
+                        state.outbox,
+                        state.configurations,
+                        state.log,
+                        state.commits,
+                        state.nonMembers,
+                        roles,
+                        this,
+                        followers);
+        leases = new LeaderLease(state.env, followers, reads);
+        readHandler =
+                new ReadHandler(state.terms, state.outbox, state.commits, followers, reads, leases);
+        transferPolicy =
+                new LeaderTransferPolicy(state.env, state.health, state.commits, followers);
+        comparison =
+                new StateComparison(
+                        state.env,
+                        state.terms,
+                        state.outbox,
+                        state.configurations,
+                        state.divergence);
+        witnesses =
+                new WitnessReplication(
+                        state.env,
+                        state.terms,
+                        state.configurations,
+                        state.log,
+                        state.disk,
+                        state.commits,
+                        followers);
+        replicator =
+                new Replicator(
+                        state.env,
+                        state.terms,
+                        state.outbox,
+                        state.log,
+                        state.commits,
+                        state.snapshotSender,
+                        followers,
+                        witnesses);
+        quiescence =
+                new LeaderQuiescence(
+                        state.env,
+                        state.terms,
+                        state.outbox,
+                        state.health,
+                        state.log,
+                        this,
+                        followers);
+    }
+
+    @Override
+    public Role role() {
+        return Role.LEADER;
+    }
+
+    public ProgressTracker followers() {
+        return followers;
+    }
+
+    public WitnessReplication witnesses() {
+        return witnesses;
+    }
+
+    // ---- leadership ----
+
+    @Override
+    public void onEnter() {
+        // Entries of earlier terms commit only with an entry of this term (§3.6.2), and reads must
+        // wait for that commit (§6.4).
+        append(EntryKind.NO_OP, Payload.EMPTY);
+        nextHeartbeatNanos = state.env.now() + state.env.heartbeatNanos();
+    }
+
+    @Override
+    void onLeave() {
+        for (Ticket read : reads.abandon()) {
+            super.onRead(read, false);
+        }
+        if (transfer != null && state.terms.current() == term) {
+            transfer.abort(); // a later term would suggest that the target took over
+        }
+        for (Event event : quiescence.takePostponed(true)) {
+            if (event instanceof Event.Transfer asked) {
+                super.onTransfer(asked.id(), asked.target());
+            } else if (event instanceof Event.ChangeMembership asked) {
+                super.onChangeMembership(asked.id(), asked.change());
+            }
+        }
+    }
+
+    @Override
+    public long deadlineNanos() {
+        return quiescence.isQuiescent() ? Environment.NO_DEADLINE : nextHeartbeatNanos;
+    }
+
+    @Override
+    public void onBeat() {
+        nextHeartbeatNanos = state.env.now();
+    }
+
+    @Override
+    public boolean isQuiescent() {
+        return quiescence.isQuiescent();
+    }
+
+    @Override
+    public boolean isQuiescentWithout(NodeId host) {
+        return quiescence.isQuiescent() && quiescence.leavesOut(host);
+    }
+
+    @Override
+    public long heldByAll(long index) {
+        long held = index;
+        long since = state.env.now() - state.env.electionTimeoutNanos();
+        for (Progress follower : followers) {
+            if (follower.heardNanos() >= since) { // a dead host must not pin entries in memory
+                held = Math.min(held, follower.match());
+            }
+        }
+        return held;
+    }
+
+    @Override
+    public boolean reachesQuorum(Predicate<NodeId> hosts) {
+        return followers.reachesQuorum(hosts);
+    }
+
+    @Override
+    public void onActivity(@Nullable ReplicaId by, boolean byClient) {
+        if (quiescence.onActivity(byClient)) {
+            nextHeartbeatNanos = state.env.now();
+        }
+    }
+
+    /** Returns whether no transfer, read or membership change is pending. */
+    public boolean isIdle() {
+        return transfer == null && reads.isEmpty() && reconfiguration.isIdle();
+    }
+
+    /**
+     * Returns whether neither this replica nor, as far as is known, a follower has pending work.
+     */
+    boolean isSettled() {
+        long last = state.log.lastIndex();
+        return state.commits.applied() == last
+                && state.disk.durableIndex() == last
+                && state.health.isIdle()
+                && state.snapshotsAreIdle()
+                && isIdle()
+                && followers.areSettled();
+    }
+
+    @Override
+    public void onDeadline() {
+        nextHeartbeatNanos = state.env.now() + state.env.heartbeatNanos();
+        if (followers.silenceNanos() >= state.env.electionTimeoutNanos()) {
+            onResign(); // another leader may already exist (§6.2)
+            return;
+        }
+        if (transfer != null && transfer.isOver()) {
+            transfer.abort();
+            transfer = null;
+        }
+        long patience = state.env.electionTimeoutNanos() / 2;
+        for (Progress follower : followers) {
+            if (follower.isStuck(state.env.now(), patience)) {
+                follower.probeAgain();
+            } else if (state.env.isReachable(follower.replica.node())) {
+                follower.tryAgain();
+            }
+        }
+        if (transfer == null) {
+            Progress successor = transferPolicy.successor();
+            if (successor != null) {
+                onTransfer(LeaderTransferPolicy.AUTOMATIC_ID, successor.replica.node());
+            }
+        }
+        // No probe during a quiescence request: the heartbeats would wake followers that agreed.
+        if (state.health.needsDiskProbe() && !state.disk.isFull() && !quiescence.isAsking()) {
+            state.terms.markDirty();
+        } else if (quiescence.replacesHeartbeats()) {
+            return;
+        }
+        leases.onHeartbeat();
+        sendHeartbeats();
+        followers.pruneRemoved();
+        reconfiguration.onHeartbeat();
+    }
+
+    private void sendHeartbeats() {
+        leases.sent();
+        boolean cutOff = followers.silenceNanos() >= state.env.electionTimeoutNanos() / 2;
+        for (Progress follower : followers) {
+            if (follower.isReplaced()) {
+                continue;
+            }
+            // Capped, because the follower's log may differ after its match index.
+            long commit = Math.min(state.commits.committed(), follower.match());
+            state.outbox.send(
+                    follower.replica,
+                    new Heartbeat(state.terms.current(), commit, reads.round(), cutOff));
+        }
+    }
+
+    @Override
+    public void onProcessPause() {
+        followers.resetSilence();
+    }
+
+    /** Steps down and notifies the followers, which would otherwise keep refusing votes. */
+    @Override
+    public void onResign() {
+        state.outbox.resign(followers.replicas());
+        roles.becomeFollower(state.terms.current());
+    }
+
+    /** A leader with a corrupt log steps down: it cannot replicate entries that it cannot read. */
+    @Override
+    public void onCorruption() {
+        onResign();
+    }
+
+    @Override
+    void onSnapshotNeeded(ReplicaId from) {
+        Progress follower = followers.of(from);
+        if (follower != null) {
+            state.snapshotSender.offer(follower, followers);
+        }
+    }
+
+    @Override
+    public void onTransfer(long id, @Nullable NodeId target) {
+        if (quiescence.postpones(new Event.Transfer(id, target))) {
+            return;
+        }
+        if (transfer != null) {
+            state.outbox.add(new Effect.TransferAborted(id, "another transfer is under way"));
+            return;
+        }
+        Progress best = followers.freshestVoter(target);
+        if (best == null) {
+            String reason = LeaderTransfer.noTarget(state.configurations.membership(), target);
+            state.outbox.add(
+                    new Effect.TransferAborted(
+                            id, reason + "; " + state.env.self() + " remains the leader"));
+        } else {
+            transfer =
+                    new LeaderTransfer(
+                            state.env,
+                            state.outbox,
+                            state.log,
+                            state.commits,
+                            id,
+                            best,
+                            state.health.stalledNanos());
+        }
+    }
+
+    @Override
+    public void onChangeMembership(long id, MembershipChange change) {
+        if (!quiescence.postpones(new Event.ChangeMembership(id, change))) {
+            reconfiguration.change(id, change);
+        }
+    }
+
+    /** Runs the requests that waited for the followers to respond after quiescence. */
+    private void runPostponed() {
+        for (Event event : quiescence.takePostponed(false)) {
+            if (event instanceof Event.Transfer asked) {
+                onTransfer(asked.id(), asked.target());
+            } else if (event instanceof Event.ChangeMembership asked) {
+                onChangeMembership(asked.id(), asked.change());
+            }
+        }
+    }
+
+    public long uncommittedBytes() {
+        return uncommittedBytes;
+    }
+
+    public boolean isTransferring() {
+        return transfer != null;
+    }
+
+    /** Returns whether leadership is about to move, so that no new work may start. */
+    @Override
+    public boolean isHandingOver() {
+        return transfer != null || reconfiguration.isRetiring();
+    }
+
+    /** Returns the nodes that could lead instead; empty during a transfer or membership change. */
+    public List<NodeId> substitutes() {
+        return isHandingOver() || !reconfiguration.isIdle()
+                ? List.of()
+                : transferPolicy.substitutes();
+    }
+
+    // ---- proposals ----
+
+    @Override
+    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
+        if (isHandingOver()) {
+            // The proposal is retried at the successor, or here if the transfer fails.
+            super.onPropose(ticket, kind, payload);
+            return;
+        }
+        if (state.disk.isFull()) {
+            state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.DISK_FULL));
+            return;
+        }
+        if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size())) {
+            state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.OVERLOADED));
+            return;
+        }
+        state.outbox.add(new Effect.Admitted(ticket, append(kind, payload).position()));
+    }
+
+    private boolean isOverloadedBy(long weight) {
+        long unapplied = state.commits.unappliedBytes();
+        return state.disk.space() == LogRoom.AT_BOUND
+                || uncommittedBytes > 0
+                        && uncommittedBytes + weight > state.env.options().maxUncommittedBytes()
+                || unapplied > 0 && unapplied + weight > state.env.options().maxUnappliedBytes();
+    }
+
+    @Override
+    public Entry append(EntryKind kind, Payload payload) {
+        long timestamp =
+                time.next(
+                        state.log.newestTimestampMillis(), state.env.wallMillis(), state.env.now());
+        Entry entry =
+                new Entry(
+                        state.terms.current(), state.log.lastIndex() + 1, kind, timestamp, payload);
+        state.log.append(entry);
+        uncommittedBytes += entry.weightBytes();
+        int every = state.env.options().compareStateEvery();
+        if (every > 0 && entry.index() % every == 0 && kind != EntryKind.COMPARE_STATE) {
+            append(EntryKind.COMPARE_STATE, Payload.EMPTY); // at the same indexes in every term
+        }
+        return entry;
+    }
+
+    public long timestampMillis(long wallMillis, long nowNanos) {
+        return time.peek(state.log.newestTimestampMillis(), wallMillis, nowNanos);
+    }
+
+    @Override
+    public void onStateHash(StateHash hash) {
+        comparison.report(state.env.self(), hash);
+    }
+
+    // ---- replication ----
+
+    @Override
+    public void onMessage(ReplicaId from, Message message) {
+        if (message instanceof ForwardProposal forward) {
+            onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
+        } else if (message instanceof StateReport report) {
+            comparison.report(from, report.hash());
+        } else if (message instanceof RequestReadIndex request) {
+            onRead(new Ticket(from, request.id()), request.byLease());
+        } else if (message instanceof AppendEntries
+                || message instanceof Heartbeat
+                || message instanceof RequestSleep
+                || message instanceof InstallSnapshot
+                || message instanceof InstallPosition) {
+            roles.halt(
+                    new Fault(
+                            Fault.Code.BUG,
+                            from
+                                    + " and "
+                                    + state.env.self()
+                                    + " both lead in term "
+                                    + state.terms.current()
+                                    + ". A voter has voted twice, so committed entries may be "
+                                    + "lost. This replica has stopped; compare the members' "
+                                    + "logs and files before continuing."));
+        } else {
+            // Responses from untracked replicas, including earlier incarnations, are ignored.
+            Progress follower = followers.of(from);
+            if (follower != null) {
+                onResponse(follower, message);
+            }
+        }
+    }
+
+    private void onResponse(Progress follower, Message message) {
+        follower.heard(state.env.now());
+        if (message instanceof AppendAccepted accepted) {
+            follower.health(accepted.stalledMillis());
+            if (accepted.match() <= state.log.lastIndex()) {
+                follower.accepted(accepted.match(), state.env.now());
+                advanceCommit();
+            }
+        } else if (message instanceof AppendRejected rejected) {
+            follower.rejected(rejected.previous(), state.log.agreement(rejected.hint()));
+        } else if (message instanceof HeartbeatReply reply) {
+            follower.confirmed(Math.min(reply.round(), reads.round()));
+            followers.answered(follower, reply.round());
+            leases.promised(follower, reply);
+            follower.health(reply.stalledMillis());
+            follower.priority(reply.priority());
+            readHandler.answerReads();
+        } else if (message instanceof SleepReply reply) {
+            quiescence.onReply(follower, reply);
+        }
+    }
+
+    /**
+     * A quiescent leader is not notified of every disconnection, but always of one that costs its
+     * quorum.
+     */
+    @Override
+    public void onDisconnected(NodeId peer) {
+        if (quiescence.isQuiescent() && !reachesQuorum(state.env::isReachable)) {
+            onActivity(null, false);
+        }
+        if (transfer != null && !transfer.canSucceed()) {
+            transfer.abort();
+            transfer = null;
+        }
+    }
+
+    @Override
+    public void onUnsent(ReplicaId to, AppendEntries append) {
+        Progress follower = followers.of(to);
+        if (follower != null && append.term() == term) {
+            follower.unsent(append.previous().index() + 1);
+        }
+    }
+
+    @Override
+    public void onConnected(NodeId peer) {
+        if (quiescence.leavesOut(peer)) {
+            onActivity(null, false);
+        }
+        for (Progress follower : followers) {
+            if (follower.replica.node().equals(peer)) {
+                follower.connected();
+            }
+        }
+    }
+
+    @Override
+    public void onDurable() {
+        advanceCommit();
+    }
+
+    /**
+     * True if a commit waits only for the local disk, or if witnesses are needed: they are sent
+     * only what is durable here.
+     */
+    @Override
+    public boolean awaitsDisk() {
+        return state.disk.durableIndex() < state.log.lastIndex()
+                && (witnesses.areNeeded()
+                        || followers.reached(state.log.lastIndex(), Progress::match)
+                                > state.commits.committed());
+    }
+
+    @Override
+    public void onLoaded(long from, List<Entry> entries) {
+        replicator.loaded(from, entries);
+    }
+
+    @Override
+    public void beforeDrain() {
+        runPostponed();
+        if (reconfiguration.advance()) {
+            return;
+        }
+        if (readHandler.startRound()) {
+            sendHeartbeats();
+        }
+        readHandler.answerReads(); // a new membership may need fewer responses
+        witnesses.updateLimit();
+        for (Progress follower : followers) {
+            replicator.replicateTo(follower);
+        }
+        if (transfer != null && transfer.advance()) {
+            askToCampaign(transfer.target());
+        }
+    }
+
+    // ---- commit ----
+
+    /**
+     * Commits the highest entry of this term that a quorum has persisted (§3.6.2). The leader's
+     * disk counts like any other.
+     */
+    private void advanceCommit() {
+        long held = followers.reached(state.disk.durableIndex(), Progress::match);
+        long committed = state.commits.committed();
+        if (held > committed && state.log.termAt(held) == state.terms.current()) {
+            state.commits.commitTo(held);
+            for (long index = committed + 1; index <= held; index++) {
+                if (state.log.termAt(index) == state.terms.current()) {
+                    uncommittedBytes -= state.log.cached(index).weightBytes();
+                }
+            }
+        }
+    }
+
+    // ---- reads ----
+
+    @Override
+    public void onRead(Ticket ticket, boolean byLease) {
+        readHandler.onRead(ticket, byLease);
+    }
+
+    /**
+     * The only sender of {@link TimeoutNow}. That campaign overrides lease promises, so the lease
+     * is revoked first.
+     */
+    @Override
+    public void askToCampaign(ReplicaId replica) {
+        leases.revoke();
+        state.outbox.send(replica, new TimeoutNow(state.terms.current()));
+    }
+}

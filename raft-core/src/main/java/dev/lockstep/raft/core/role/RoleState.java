@@ -1,0 +1,170 @@
+package dev.lockstep.raft.core.role;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.read.ReadHandler;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.StateHash;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** The state and event handlers of one role. Each role transition creates a new instance. */
+public abstract sealed class RoleState permits BootstrapRole, Follower, Candidate, Leader {
+    final RaftState state;
+    final RoleManager roles;
+
+    RoleState(RaftState state, RoleManager roles) {
+        this.state = state;
+        this.roles = roles;
+    }
+
+    public abstract Role role();
+
+    /** Returns when {@link #onDeadline} is due. */
+    public abstract long deadlineNanos();
+
+    public abstract void onDeadline();
+
+    /** Called when all leaders on this host send their heartbeats together. */
+    public void onBeat() {}
+
+    /** Returns whether the replica is quiescent and runs no timers. */
+    public boolean isQuiescent() {
+        return false;
+    }
+
+    /**
+     * Returns whether this is a quiescent leader whose follower on the host did not agree to
+     * quiesce.
+     */
+    public boolean isQuiescentWithout(NodeId host) {
+        return false;
+    }
+
+    /**
+     * Returns the highest index, at most {@code index}, up to which no live follower needs entries.
+     */
+    public long heldByAll(long index) {
+        return index;
+    }
+
+    /** Returns whether a leader has a quorum on these hosts; true in other roles. */
+    public boolean reachesQuorum(Predicate<NodeId> hosts) {
+        return true;
+    }
+
+    /**
+     * Ends quiescence because the group is in use.
+     *
+     * @param by the sender, or null if the activity is not a message
+     * @param byClient whether the activity is a client request
+     */
+    public void onActivity(@Nullable ReplicaId by, boolean byClient) {}
+
+    /** Called when a host appears to have failed, or reports that it does not lead this group. */
+    public void onSuspected(NodeId host) {}
+
+    /** Handles a message of the current term, or one to which terms do not apply. */
+    public abstract void onMessage(ReplicaId from, Message message);
+
+    /** Handles a proposal; refuses it by default. */
+    public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
+        state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.NO_LEADER));
+    }
+
+    /**
+     * Handles a local or forwarded read; refuses it by default.
+     *
+     * @param byLease whether a leader with a lease may respond immediately
+     */
+    public void onRead(Ticket ticket, boolean byLease) {
+        ReadHandler.refuse(state.outbox, state.terms.current(), ticket);
+    }
+
+    private String notLeading() {
+        ReplicaId leader = state.knownLeader.replica();
+        return state.env.self().node()
+                + " does not lead; "
+                + (leader == null ? "no leader is known here" : "ask " + leader.node());
+    }
+
+    public void onTransfer(long id, @Nullable NodeId target) {
+        state.outbox.add(new Effect.TransferAborted(id, notLeading()));
+    }
+
+    public void onChangeMembership(long id, MembershipChange change) {
+        state.outbox.add(new Effect.ChangeRefused(id, notLeading(), true));
+    }
+
+    /** Replies to a bootstrap query, and records a non-member that belongs to the same group. */
+    public void onFoundingState(ReplicaId from, FoundingState theirs) {
+        if (state.bootstrap.isComplete()
+                && state.bootstrap.agreesWith(theirs.founding())
+                && !state.configurations.membership().contains(from)) {
+            state.nonMembers.heard(from, state.env.now());
+        }
+        if (!theirs.answer()) {
+            state.outbox.sendDurably(from, state.bootstrap.state(true));
+        }
+    }
+
+    /** Called when this replica has computed a state hash. */
+    public void onStateHash(StateHash hash) {}
+
+    /** Called when a member needs an entry that has been compacted from this log. */
+    void onSnapshotNeeded(ReplicaId from) {}
+
+    /** Called when an entry of this log is found to be corrupt. */
+    public void onCorruption() {}
+
+    public void onEnter() {}
+
+    void onLeave() {}
+
+    public void onConnected(NodeId peer) {}
+
+    /** Called when the transport rejected an append, possibly of an earlier term. */
+    public void onUnsent(ReplicaId to, AppendEntries append) {}
+
+    public void onResign() {}
+
+    /** Called after a process pause, during which the silence of peers means nothing. */
+    public void onProcessPause() {}
+
+    public void onDisconnected(NodeId peer) {}
+
+    public void onDurable() {}
+
+    /** Called when the acknowledgeable part of the log changed, after a repair or a full disk. */
+    public void acknowledgeAgain() {}
+
+    /** Returns whether {@link #onDurable} could make progress now. */
+    public boolean awaitsDisk() {
+        return true;
+    }
+
+    public void onVoteGranted() {}
+
+    /** Shortens the election timeout, because no other replica is about to campaign. */
+    void expediteElection() {}
+
+    /**
+     * Called with entries read from disk.
+     *
+     * @param entries those that are still in the log; may be empty
+     */
+    public void onLoaded(long from, List<Entry> entries) {}
+
+    /** Adds the batched effects of all events since the last drain. */
+    public void beforeDrain() {}
+}

@@ -1,0 +1,205 @@
+package dev.lockstep.raft.core.snapshot;
+
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.log.CommitQueue;
+import dev.lockstep.raft.core.log.CorruptEntries;
+import dev.lockstep.raft.core.log.LogView;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.message.FetchSnapshot;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotMeta;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a replica's snapshots and decides which are still needed. Older snapshots are deleted,
+ * except while a peer fetches them.
+ */
+public final class SnapshotCatalog {
+    /** The number of election timeouts for which a fetch request pins a snapshot. */
+    private static final int PINNED_TIMEOUTS = 10;
+
+    private final Environment env;
+    private final Outbox outbox;
+    private final LogView log;
+    private final CorruptEntries corrupt;
+    private final CommitQueue commits;
+
+    /** The durable snapshots, oldest first. */
+    private final List<Held> held = new ArrayList<>(1);
+
+    /**
+     * A downloaded snapshot that is not installed yet, or null. It is kept while it may be needed:
+     * deletion is asynchronous and could remove the same file after a second download installed it.
+     */
+    private @Nullable SnapshotMeta pending;
+
+    /** The position of the snapshot being taken, or null. */
+    private @Nullable LogPosition taking;
+
+    /** A durable snapshot, and when a peer last requested it. */
+    static final class Held {
+        final SnapshotMeta meta;
+        private boolean fetched;
+        private long fetchedNanos;
+
+        Held(SnapshotMeta meta) {
+            this.meta = meta;
+        }
+
+        LogPosition position() {
+            return meta.position();
+        }
+
+        void pin(long nowNanos) {
+            fetched = true;
+            fetchedNanos = nowNanos;
+        }
+    }
+
+    public SnapshotCatalog(
+            Environment env,
+            Outbox outbox,
+            LogView log,
+            CorruptEntries corrupt,
+            CommitQueue commits,
+            @Nullable SnapshotMeta recovered) {
+        this.env = env;
+        this.outbox = outbox;
+        this.log = log;
+        this.corrupt = corrupt;
+        this.commits = commits;
+        if (recovered != null) {
+            held.add(new Held(recovered));
+        }
+    }
+
+    /** Returns whether no snapshot is being taken or waits to be installed. */
+    public boolean isIdle() {
+        return taking == null && pending == null;
+    }
+
+    boolean isTaking() {
+        return taking != null;
+    }
+
+    void setTaking(@Nullable LogPosition position) {
+        taking = position;
+    }
+
+    boolean isEmpty() {
+        return held.isEmpty();
+    }
+
+    void add(SnapshotMeta meta) {
+        held.add(new Held(meta));
+    }
+
+    Held newest() {
+        return held.get(held.size() - 1);
+    }
+
+    void removeNewest() {
+        held.remove(held.size() - 1);
+    }
+
+    public long newestIndex() {
+        return held.isEmpty() ? 0 : held.get(held.size() - 1).position().index();
+    }
+
+    @Nullable Held newestFull(long atLeast) {
+        for (int i = held.size() - 1; i >= 0; i--) {
+            Held one = held.get(i);
+            if (!one.meta.byReference() && one.position().index() >= atLeast) {
+                return one;
+            }
+        }
+        return null;
+    }
+
+    @Nullable Held find(FetchSnapshot request) {
+        SnapshotId id = request.id();
+        if (id == null) {
+            return newestFull(request.atLeast());
+        }
+        for (Held one : held) {
+            if (one.position().equals(id.position()) && !one.meta.byReference()) {
+                return one;
+            }
+        }
+        return null;
+    }
+
+    boolean isStateOfNewest(SnapshotMeta meta) {
+        if (held.isEmpty() || meta.byReference()) {
+            return false;
+        }
+        SnapshotMeta newest = held.get(held.size() - 1).meta;
+        return newest.byReference() && newest.position().equals(meta.position());
+    }
+
+    /** Returns whether a snapshot at this position covers entries that the log cannot supply. */
+    public boolean isNeeded(LogPosition position) {
+        long index = position.index();
+        boolean isDamaged = index > corrupt.intactUpTo();
+        return mayBeNeeded(position) && (isDamaged || index > commits.committed());
+    }
+
+    /** Returns whether it could become needed: any entry not yet dispatched may prove corrupt. */
+    boolean mayBeNeeded(LogPosition position) {
+        long index = position.index();
+        return index >= log.base().index() && index > commits.dispatched();
+    }
+
+    /** Keeps the newer of two pending snapshots, which covers the older one. */
+    void keepPending(SnapshotMeta meta) {
+        SnapshotMeta before = pending;
+        if (before != null && before.position().index() > meta.position().index()) {
+            dropUnlessNeeded(meta.position());
+            return;
+        }
+        pending = meta;
+        if (before != null) {
+            dropUnlessNeeded(before.position());
+        }
+    }
+
+    @Nullable SnapshotMeta takePending() {
+        SnapshotMeta meta = pending;
+        pending = null;
+        return meta;
+    }
+
+    /**
+     * Deletes a snapshot unless its position is in use. Taken and fetched snapshots of one position
+     * share a file.
+     */
+    void dropUnlessNeeded(LogPosition position) {
+        if (!position.equals(taking)
+                && !isPending(position)
+                && held.stream().noneMatch(one -> one.position().equals(position))) {
+            outbox.request(new SnapshotTask.Drop(position));
+        }
+    }
+
+    void dropOld() {
+        long patience = PINNED_TIMEOUTS * env.electionTimeoutNanos();
+        long newest = newestIndex();
+        held.removeIf(
+                old -> {
+                    boolean pinned = old.fetched && env.now() - old.fetchedNanos < patience;
+                    if (old.position().index() == newest || pinned) {
+                        return false;
+                    }
+                    outbox.request(new SnapshotTask.Drop(old.position()));
+                    return true;
+                });
+    }
+
+    private boolean isPending(LogPosition position) {
+        return pending != null && pending.position().equals(position);
+    }
+}

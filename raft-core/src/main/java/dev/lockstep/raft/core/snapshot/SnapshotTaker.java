@@ -1,0 +1,208 @@
+package dev.lockstep.raft.core.snapshot;
+
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.log.CommitQueue;
+import dev.lockstep.raft.core.log.Compaction;
+import dev.lockstep.raft.core.log.Configurations;
+import dev.lockstep.raft.core.log.LogTruncator;
+import dev.lockstep.raft.core.log.LogView;
+import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.state.TermState;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.SnapshotMeta;
+
+/**
+ * Decides when to take a snapshot (chapter 5), and compacts the log once the snapshot is durable.
+ *
+ * <p>If the state machine persists its own state, snapshots are taken by reference: they contain no
+ * state and cannot be fetched. A full snapshot is taken when a peer requests one.
+ */
+public final class SnapshotTaker {
+    /** The most log retained for a follower that fetches a snapshot, in snapshot intervals. */
+    private static final long MAX_RETAINED_INTERVALS = 4;
+
+    private final Environment env;
+    private final TermState terms;
+    private final Outbox outbox;
+    private final Configurations configurations;
+    private final LogView log;
+    private final Compaction compaction;
+    private final CommitQueue commits;
+    private final LogTruncator truncator;
+    private final SnapshotCatalog snapshots;
+    private final SnapshotInstaller snapshotInstaller;
+    private final SnapshotRole role;
+
+    private boolean wanted;
+
+    /** Whether a peer needs a full snapshot while all are by reference. */
+    private boolean stateWanted;
+
+    /** Whether the next compaction should retain no log tail. */
+    private boolean dropTail;
+
+    public SnapshotTaker(
+            Environment env,
+            TermState terms,
+            Outbox outbox,
+            Configurations configurations,
+            LogView log,
+            Compaction compaction,
+            CommitQueue commits,
+            LogTruncator truncator,
+            SnapshotCatalog snapshots,
+            SnapshotInstaller snapshotInstaller,
+            SnapshotRole role) {
+        this.env = env;
+        this.terms = terms;
+        this.outbox = outbox;
+        this.configurations = configurations;
+        this.log = log;
+        this.compaction = compaction;
+        this.commits = commits;
+        this.truncator = truncator;
+        this.snapshots = snapshots;
+        this.snapshotInstaller = snapshotInstaller;
+        this.role = role;
+    }
+
+    /** Returns whether no snapshot is requested. */
+    public boolean isIdle() {
+        return !wanted && !stateWanted;
+    }
+
+    public void request() {
+        wanted = true;
+    }
+
+    /** Requests a snapshot that contains the state, for a peer to fetch. */
+    void requestFull() {
+        stateWanted = true;
+    }
+
+    /** Requests a snapshot after which no log tail is retained. */
+    public void requestWithoutTail() {
+        dropTail = true;
+        wanted = true;
+    }
+
+    public void onFailed() {
+        snapshots.setTaking(null);
+        stateWanted = false; // the peer repeats its request
+    }
+
+    /** Takes a snapshot of all dispatched entries if one is due. */
+    public void takeIfDue() {
+        long index = commits.dispatched();
+        boolean withState = stateWanted && reachesDurableState(index);
+        boolean due = wanted || withState || isEnough(index);
+        // The term must be durable first, or a restart would find a log ahead of its hard state.
+        if (!due || snapshots.isTaking() || !terms.isDurable()) {
+            return;
+        }
+        wanted = false;
+        if (index <= snapshots.newestIndex() && !withState) {
+            if (dropTail) {
+                compactLog(snapshots.newestIndex());
+            }
+            return;
+        }
+        LogPosition position = log.positionAt(index);
+        snapshots.setTaking(position);
+        compaction.taking(index);
+        Configurations.At configuration = configurations.at(index);
+        outbox.request(
+                new SnapshotTask.Take(
+                        new SnapshotMeta(
+                                position,
+                                configuration.index(),
+                                configuration.membership(),
+                                log.newestTimestampMillis(),
+                                env.durableState() != null && !withState)));
+    }
+
+    /** After a restart, a durable state is ahead of the dispatched index at first. */
+    private boolean reachesDurableState(long index) {
+        LogPosition durableState = env.durableState();
+        return durableState == null || index >= durableState.index();
+    }
+
+    /** Returns whether enough was dispatched since the last snapshot. */
+    private boolean isEnough(long index) {
+        int entries = env.options().snapshotEntries();
+        return compaction.bytesSinceLast() >= env.options().snapshotBytes()
+                || (entries > 0 && index - compaction.lastIndex() >= entries);
+    }
+
+    public void onTaken(SnapshotMeta meta) {
+        snapshots.setTaking(null);
+        if (snapshots.isStateOfNewest(meta)) {
+            snapshots.removeNewest(); // the full snapshot replaced the file of the reference
+            addForFetching(meta);
+            return;
+        }
+        if (meta.position().index() <= snapshots.newestIndex()) {
+            snapshots.dropUnlessNeeded(meta.position()); // a newer one was installed meanwhile
+            return;
+        }
+        if (meta.position().index() > commits.committed()) {
+            snapshotInstaller.install(meta); // a witness stored its leader's position
+            return;
+        }
+        if (stateWanted && !meta.byReference()) {
+            addForFetching(meta);
+        } else {
+            snapshots.add(meta);
+        }
+        configurations.forgetBefore(meta.position().index());
+        compactLog(meta.position().index());
+        snapshots.dropOld();
+    }
+
+    /** Pins the snapshot until the peer has had time to repeat its request. */
+    private void addForFetching(SnapshotMeta meta) {
+        stateWanted = false;
+        snapshots.add(meta);
+        snapshots.newest().pin(env.now());
+    }
+
+    /**
+     * Persists the leader's snapshot position on a witness, which needs no download. The leader
+     * repeats its offer until this succeeds.
+     */
+    public void store(SnapshotMeta meta) {
+        if (!snapshots.isTaking() && terms.isDurable()) {
+            snapshots.setTaking(meta.position());
+            outbox.request(new SnapshotTask.Take(meta));
+        }
+    }
+
+    private void compactLog(long snapshot) {
+        long needed = compactionLimit(snapshot);
+        long cut = compaction.cut(needed);
+        if (dropTail) {
+            dropTail = false;
+            cut = needed;
+        }
+        truncator.compactTo(cut);
+    }
+
+    /**
+     * Returns the highest index that may be compacted. A follower that fetches a snapshot needs the
+     * entries after it, and would never catch up if snapshots were taken faster than they are sent.
+     * Those entries are retained up to a size limit, and only for responsive followers.
+     */
+    private long compactionLimit(long snapshot) {
+        long needed = snapshot;
+        for (Progress follower : role.followers()) {
+            boolean alive = env.now() - follower.heardNanos() < env.electionTimeoutNanos();
+            if (alive && follower.fetching() != 0) {
+                needed = Math.min(needed, follower.fetching());
+            }
+        }
+        long most = MAX_RETAINED_INTERVALS * env.options().snapshotBytes();
+        return compaction.between(needed, snapshot) <= most ? needed : snapshot;
+    }
+}

@@ -1,0 +1,90 @@
+package dev.lockstep.raft.core.state;
+
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.NodeId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** This replica's bootstrap settings and the bootstrap record that it holds. */
+public final class BootstrapState {
+    private final List<NodeId> initialNodes;
+
+    /** False if this node lost its state and may already have bootstrapped the group. */
+    private final boolean mayBootstrap;
+
+    private final List<NodeId> others;
+
+    private @Nullable Founding held;
+    private boolean dirty;
+
+    public BootstrapState(
+            List<NodeId> initialNodes,
+            List<NodeId> others,
+            @Nullable Founding held,
+            boolean mayFound) {
+        this.mayBootstrap = mayFound;
+        this.others = others;
+        this.initialNodes = initialNodes.stream().sorted().toList();
+        this.held = held;
+    }
+
+    public List<NodeId> initialNodes() {
+        return initialNodes;
+    }
+
+    public boolean mayBootstrap() {
+        return mayBootstrap;
+    }
+
+    /**
+     * Returns the hosts known at startup that are not initial voters but may already have the
+     * group.
+     */
+    public List<NodeId> others() {
+        return others;
+    }
+
+    public @Nullable Founding held() {
+        return held;
+    }
+
+    public void hold(Founding founding) {
+        held = founding;
+        dirty = true;
+    }
+
+    public void complete() {
+        if (held != null) {
+            held = held.completed();
+            dirty = true;
+        }
+    }
+
+    public boolean isComplete() {
+        return held != null && held.complete();
+    }
+
+    /** Returns whether this replica holds the same bootstrap record. */
+    public boolean agreesWith(@Nullable Founding theirs) {
+        return held != null && theirs != null && held.sameAs(theirs);
+    }
+
+    public FoundingState state(boolean answer) {
+        // An empty list makes this a plain query: the sender is not taken for an initial voter.
+        return new FoundingState(mayBootstrap ? initialNodes : List.of(), held, answer);
+    }
+
+    /** Makes the next drain persist the record again, if there is one. */
+    public void markDirty() {
+        dirty |= held != null;
+    }
+
+    public boolean isDirty() {
+        return dirty;
+    }
+
+    public void markSubmitted() {
+        dirty = false;
+    }
+}

@@ -1,0 +1,90 @@
+package dev.lockstep.raft.core.state;
+
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the host has told the core: identity, options, random source, time and connectivity. It
+ * holds no protocol state.
+ */
+public final class Environment {
+    /** The deadline of a timer that is not running. */
+    public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+    private final ReplicaId self;
+    private final RaftOptions options;
+    private final SplittableRandom random;
+    private final @Nullable LogPosition durableState;
+    private final TreeSet<NodeId> unreachable = new TreeSet<>();
+    private long nowNanos;
+    private long wallMillis;
+
+    public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
+        this.self = recovered.id();
+        this.options = options;
+        this.random = new SplittableRandom(seed);
+        this.durableState = recovered.ownState();
+        this.nowNanos = nowNanos;
+    }
+
+    public ReplicaId self() {
+        return self;
+    }
+
+    public RaftOptions options() {
+        return options;
+    }
+
+    public long electionTimeoutNanos() {
+        return options.electionTimeout().toNanos();
+    }
+
+    public long heartbeatNanos() {
+        return options.heartbeatInterval().toNanos();
+    }
+
+    public SplittableRandom random() {
+        return random;
+    }
+
+    /**
+     * Returns the position at startup of the state that the state machine persists itself, or null
+     * if it persists none.
+     */
+    public @Nullable LogPosition durableState() {
+        return durableState;
+    }
+
+    /** Returns the monotonic time of the latest event, in nanoseconds. */
+    public long now() {
+        return nowNanos;
+    }
+
+    public long wallMillis() {
+        return wallMillis;
+    }
+
+    public void advanceTime(long nowNanos, long wallMillis) {
+        this.nowNanos = Math.max(this.nowNanos, nowNanos);
+        this.wallMillis = wallMillis;
+    }
+
+    /** Returns true unless the transport has reported the node as disconnected. */
+    public boolean isReachable(NodeId node) {
+        return !unreachable.contains(node);
+    }
+
+    public void connected(NodeId node) {
+        unreachable.remove(node);
+    }
+
+    public void disconnected(NodeId node) {
+        unreachable.add(node);
+    }
+}

@@ -1,0 +1,60 @@
+package dev.lockstep.raft.core.state;
+
+/**
+ * Tracks stalls of this replica's disk and state machine. A heartbeat proves only that a thread is
+ * running, so every response also reports the current stall. A full disk counts as stalled for at
+ * least an election timeout, so its replica gives up leadership and is not chosen as a successor.
+ */
+public final class Health {
+    private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final long NOT_FULL = Long.MIN_VALUE;
+
+    /** When the disk became full, or {@link #NOT_FULL}. */
+    private long fullSinceNanos = NOT_FULL;
+
+    public final StallTimer disk = new StallTimer();
+    public final StallTimer machine = new StallTimer();
+    private final Environment env;
+
+    public Health(Environment env) {
+        this.env = env;
+    }
+
+    public void diskFull(boolean now) {
+        fullSinceNanos = !now ? NOT_FULL : fullSinceNanos == NOT_FULL ? env.now() : fullSinceNanos;
+    }
+
+    public long stalledNanos() {
+        return Math.max(disk.nanos(env.now()), acknowledgedStallNanos());
+    }
+
+    /**
+     * Returns the stall to report in an acknowledgement, which itself proves that the disk
+     * responds.
+     */
+    public long acknowledgedStallMillis() {
+        return acknowledgedStallNanos() / NANOS_PER_MILLI;
+    }
+
+    private long acknowledgedStallNanos() {
+        long full =
+                fullSinceNanos == NOT_FULL
+                        ? 0
+                        : Math.max(env.electionTimeoutNanos(), env.now() - fullSinceNanos);
+        return Math.max(full, machine.nanos(env.now()));
+    }
+
+    /** Returns whether disk and state machine have no pending work and the disk is not full. */
+    public boolean isIdle() {
+        return disk.isIdle() && machine.isIdle() && fullSinceNanos == NOT_FULL;
+    }
+
+    public long stalledMillis() {
+        return stalledNanos() / NANOS_PER_MILLI;
+    }
+
+    /** Returns whether the disk has been idle for so long that it should be probed. */
+    public boolean needsDiskProbe() {
+        return disk.idleNanos(env.now()) >= 2 * env.electionTimeoutNanos();
+    }
+}

@@ -1,0 +1,122 @@
+package dev.lockstep.raft.core.state;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+
+/**
+ * Collects effects between two drains. All changes to durable state are merged into one persist
+ * that is emitted first, so a message that waits for every earlier persist also waits for that one.
+ */
+public final class Outbox {
+    /** Emits one persist for all unsubmitted changes, if there are any. */
+    public interface PersistSource {
+        void emitPersist(Effect.Runner runner);
+    }
+
+    private static final UUID UNKNOWN = new UUID(0, 0);
+
+    private final TermState terms;
+    private ArrayList<Effect> effects = new ArrayList<>();
+
+    /** The effects being drained. None runs twice, even if the runner throws. */
+    private ArrayList<Effect> draining = new ArrayList<>();
+
+    private boolean halted;
+
+    public Outbox(TermState terms) {
+        this.terms = terms;
+    }
+
+    /** Releases unused capacity. */
+    public void shrink() {
+        effects.trimToSize();
+        draining.trimToSize();
+    }
+
+    public void add(Effect effect) {
+        if (!halted) {
+            effects.add(effect);
+        }
+    }
+
+    /**
+     * Sends a message once the current term is durable, so that a restart cannot undo that term.
+     */
+    public void send(ReplicaId to, Message message) {
+        add(new Effect.Send(to, message, !terms.isDurable()));
+    }
+
+    /**
+     * Sends a message once all changes so far are durable: a vote, acknowledgement or vote request.
+     */
+    public void sendDurably(ReplicaId to, Message message) {
+        add(new Effect.Send(to, message, true));
+    }
+
+    /**
+     * Discards all pending effects and ignores later ones: a halted replica must promise nothing.
+     */
+    public void halt(Fault fault) {
+        draining.clear();
+        effects.clear();
+        effects.add(new Effect.Halt(fault));
+        halted = true;
+    }
+
+    /**
+     * Notifies the followers that their leader resigned. This promises nothing, so it works after a
+     * halt.
+     */
+    public void resign(List<ReplicaId> followers) {
+        int at = 0; // before a Halt effect, which must be last
+        for (ReplicaId follower : followers) {
+            effects.add(at++, new Effect.Send(follower, new Resignation(terms.current()), false));
+        }
+    }
+
+    /**
+     * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
+     */
+    public void dropDurableSends() {
+        effects.removeIf(effect -> effect instanceof Effect.Send send && send.afterPersist());
+    }
+
+    /**
+     * Runs all pending effects. If the runner steps the core, the new effects follow their own
+     * persist.
+     */
+    public void drainTo(Effect.Runner runner, PersistSource changes) {
+        do {
+            if (!halted) {
+                changes.emitPersist(runner);
+            }
+            ArrayList<Effect> none = draining;
+            draining = effects;
+            effects = none;
+            try {
+                for (int i = 0; i < draining.size(); i++) {
+                    draining.get(i).runOn(runner);
+                }
+            } finally {
+                draining.clear();
+            }
+        } while (!effects.isEmpty());
+    }
+
+    /** Returns an address for whichever replica runs on the node; messages are routed by node. */
+    public static ReplicaId anyOn(NodeId node) {
+        return new ReplicaId(node, UNKNOWN);
+    }
+
+    public void request(SnapshotTask task) {
+        add(new Effect.Snapshots(task));
+    }
+}

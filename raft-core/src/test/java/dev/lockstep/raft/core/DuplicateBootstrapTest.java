@@ -1,0 +1,306 @@
+package dev.lockstep.raft.core;
+
+import static dev.lockstep.raft.core.Driven.N1;
+import static dev.lockstep.raft.core.Driven.N2;
+import static dev.lockstep.raft.core.Driven.N3;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipFormat;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.RecoveredReplica;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** One server founds a group, others join, and it loses its directory: nobody else founded it. */
+class DuplicateBootstrapTest {
+    /** Who lived on the node before, and founded the group that the others are members of. */
+    private static final ReplicaId FORMER = new ReplicaId(N1.node(), new UUID(7, 7));
+
+    private static final Founding FIRST =
+            new Founding(new UUID(8, 8), Membership.ofVoters(List.of(FORMER)), true);
+
+    private static Driven founder(NodeId... others) {
+        return replica(N1, null, others);
+    }
+
+    private static Driven replica(ReplicaId self, Founding founding, NodeId... others) {
+        return replica(self, founding, null, others);
+    }
+
+    private static Driven replica(
+            ReplicaId self, Founding founding, Fault beganAnew, NodeId... others) {
+        return new Driven(
+                RaftOptions.defaults(),
+                Driven.recovered(self, founding, beganAnew),
+                List.of(N1.node()),
+                List.of(others));
+    }
+
+    private static RecoveredReplica blank(ReplicaId self) {
+        return Driven.recovered(self, null, null);
+    }
+
+    private static void holdsNothing(Driven driven, ReplicaId from) {
+        driven.receive(from, new FoundingState(List.of(), null, true));
+        driven.drain();
+    }
+
+    private static void holdsFirst(Driven driven, ReplicaId from) {
+        driven.receive(from, new FoundingState(List.of(N1.node()), FIRST, true));
+        driven.drain();
+    }
+
+    private static void wake(Driven driven, int times) {
+        for (int i = 0; i < times; i++) {
+            driven.wake();
+            driven.drain();
+        }
+    }
+
+    private static List<FoundingState> asked(Driven driven, ReplicaId whom) {
+        return Driven.sent(FoundingState.class, whom.node(), driven.effects);
+    }
+
+    // ---- before it founds ----
+
+    @Test
+    void itBootstrapsOnceAllWhomItKnowsHaveSaidThatTheyHoldNothing() {
+        Driven founder = founder(N2.node(), N3.node());
+        wake(founder, 3);
+        assertThat(asked(founder, N2)).isNotEmpty();
+        assertThat(asked(founder, N3)).isNotEmpty();
+        holdsNothing(founder, N2);
+        wake(founder, 20);
+        assertThat(founder.core.role()).isEqualTo(Role.FOUNDING);
+        assertThat(founder.core.state.bootstrap.held()).isNull();
+        holdsNothing(founder, N3);
+        wake(founder, 3);
+        assertThat(founder.core.role()).isEqualTo(Role.LEADER);
+    }
+
+    /** The others may have come with the last founder. */
+    @Test
+    void theTimeOfTheOthersBeginsWhenAllInitialVotersAreThere() {
+        List<NodeId> founders = List.of(N1.node(), N2.node());
+        Driven first = new Driven(RaftOptions.defaults(), blank(N1), founders, List.of(N3.node()));
+        wake(first, 20);
+        first.receive(N2, new FoundingState(founders, null, false));
+        wake(first, 3);
+        assertThat(first.core.state.bootstrap.held()).isNull();
+        first.step(new Event.Connected(N3.node()));
+        wake(first, 3);
+        assertThat(first.core.state.bootstrap.held()).isNull();
+        holdsFirst(first, N3);
+        assertThat(first.core.state.bootstrap.held()).isEqualTo(FIRST);
+    }
+
+    /** All of them would have to have lost their directories; and hosts that are gone are many. */
+    @Test
+    void severalInitialVotersWaitForSilentOthersOnlySoLong() {
+        List<NodeId> founders = List.of(N1.node(), N2.node());
+        Driven first = new Driven(RaftOptions.defaults(), blank(N1), founders, List.of(N3.node()));
+        first.receive(N2, new FoundingState(founders, null, false));
+        wake(first, 3);
+        assertThat(asked(first, N3)).isNotEmpty();
+        assertThat(first.core.state.bootstrap.held()).isNull();
+        wake(first, 3);
+        assertThat(first.core.state.bootstrap.held()).isNotNull();
+    }
+
+    /** A host that runs and holds nothing says so, whether the group is open there or not. */
+    @Test
+    void severalInitialVotersWaitForAReplicaThatWasConnectedAndSilent() {
+        List<NodeId> founders = List.of(N1.node(), N2.node());
+        Driven first = new Driven(RaftOptions.defaults(), blank(N1), founders, List.of(N3.node()));
+        first.step(new Event.Connected(N3.node()));
+        first.receive(N2, new FoundingState(founders, null, false));
+        wake(first, 20);
+        first.step(new Event.Disconnected(N3.node())); // as when it is restarted, to open the group
+        wake(first, 20);
+        assertThat(first.core.state.bootstrap.held()).isNull();
+        first.step(new Event.Connected(N3.node()));
+        holdsNothing(first, N3);
+        assertThat(first.core.state.bootstrap.held()).isNotNull();
+    }
+
+    @Test
+    void anInitialVoterSaysWhichOthersHaveNotCome() {
+        List<NodeId> founders = List.of(N1.node(), N2.node(), N3.node());
+        Driven second = new Driven(RaftOptions.defaults(), blank(N2), founders, List.of());
+        wake(second, 8);
+        second.receive(N1, new FoundingState(founders, null, false));
+        wake(second, 1);
+        List<Effect.Warned> warnings = Driven.only(Effect.Warned.class, second.effects);
+        assertThat(warnings).hasSize(2);
+        assertThat(warnings.get(0).fault().message()).contains("waits for [n1, n3]");
+        assertThat(warnings.get(1).fault().message()).contains("waits for [n3]");
+        second.receive(N3, new FoundingState(founders, null, false));
+        wake(second, 1);
+        assertThat(Driven.only(Effect.Warned.class, second.effects))
+                .last()
+                .isEqualTo(new Effect.Warned(null));
+    }
+
+    @Test
+    void itSaysForWhomItWaitsAndNothingMoreWhenItHasBootstrapped() {
+        Driven founder = founder(N2.node(), N3.node());
+        holdsNothing(founder, N2);
+        wake(founder, 20);
+        List<Effect.Warned> warnings = Driven.only(Effect.Warned.class, founder.effects);
+        assertThat(warnings).hasSize(1);
+        assertThat(warnings.get(0).fault().code()).isEqualTo(Fault.Code.FOUNDING_WAITS);
+        assertThat(warnings.get(0).fault().message())
+                .contains("[n3]")
+                .contains("from this host's peers");
+        founder.effects.clear();
+        holdsNothing(founder, N3);
+        assertThat(Driven.only(Effect.Warned.class, founder.effects))
+                .containsExactly(new Effect.Warned(null));
+    }
+
+    @Test
+    void aReplicaThatLostItsDirectoryFollowsWhatTheOthersHold() {
+        Driven founder = founder(N2.node(), N3.node());
+        holdsNothing(founder, N3);
+        holdsFirst(founder, N2);
+        wake(founder, 20);
+        assertThat(founder.core.role()).isEqualTo(Role.FOLLOWER);
+        assertThat(founder.core.state.bootstrap.held()).isEqualTo(FIRST);
+        List<Effect.Warned> warnings = Driven.only(Effect.Warned.class, founder.effects);
+        assertThat(warnings.get(warnings.size() - 1).fault().code()).isEqualTo(Fault.Code.AMNESIA);
+    }
+
+    @Test
+    void aReplicaThatComesWithoutBeingListedIsWaitedForToo() {
+        Driven founder = founder(N2.node());
+        founder.step(new Event.Connected(N3.node()));
+        holdsNothing(founder, N2);
+        assertThat(founder.core.state.bootstrap.held()).isNull();
+        holdsFirst(founder, N3);
+        assertThat(founder.core.state.bootstrap.held()).isEqualTo(FIRST);
+    }
+
+    @Test
+    void aReplicaThatKnowsThatItLostItsGroupLooksForItToo() {
+        Fault lost = new Fault(Fault.Code.LOG_CORRUPT, "lost");
+        Driven founder = replica(N1, null, lost, N2.node(), N3.node());
+        wake(founder, 1);
+        holdsNothing(founder, N3);
+        assertThat(asked(founder, N2)).isNotEmpty();
+        holdsFirst(founder, N2);
+        assertThat(founder.core.state.bootstrap.held()).isEqualTo(FIRST);
+        assertThat(Driven.only(Effect.Warned.class, founder.effects))
+                .containsExactly(new Effect.Warned(lost));
+    }
+
+    // ---- it knew nobody, and has founded a second group ----
+
+    private static Driven second() {
+        Driven second = founder();
+        wake(second, 3);
+        assertThat(second.core.role()).isEqualTo(Role.LEADER);
+        second.effects.clear();
+        return second;
+    }
+
+    private static void assertStopsOnceItHears(Driven second, ReplicaId from) {
+        assertThat(asked(second, from)).isNotEmpty();
+        holdsFirst(second, from);
+        assertThat(second.core.fault().code()).isEqualTo(Fault.Code.FOUNDING_MISMATCH);
+        assertThat(second.core.fault().message())
+                .contains("another group of the same name")
+                .contains(FORMER.toString());
+    }
+
+    @Test
+    void aReplicaThatBootstrappedTheSecondGroupStopsWhenItMeetsAMemberOfTheFirst() {
+        Driven second = second();
+        second.step(new Event.Connected(N2.node()));
+        second.drain();
+        assertStopsOnceItHears(second, N2);
+    }
+
+    @Test
+    void itAsksAgainWhenItIsOpenedAgain() {
+        Founding own = second().core.state.bootstrap.held();
+        assertStopsOnceItHears(replica(N1, own, N2.node()), N2);
+    }
+
+    @Test
+    void itTakesNoOrdersFromTheFirstGroupAndDisturbsNoLeaderThere() {
+        List<Message> orders =
+                List.of(
+                        new AppendEntries(9, LogPosition.ZERO, List.of(), 0),
+                        new Heartbeat(9, 1, 0, false),
+                        new RequestVote(9, LogPosition.ZERO));
+        for (Message order : orders) {
+            Driven second = second();
+            long term = second.core.term();
+            second.receive(N2, order);
+            second.drain();
+            assertThat(second.core.term()).isEqualTo(term);
+            assertThat(Driven.sent(AppendRejected.class, N2, second.effects)).isEmpty();
+            assertStopsOnceItHears(second, N2);
+        }
+    }
+
+    /** As one that was set up anew while a host that was left out of the old one was off. */
+    @Test
+    void aGroupOfSeveralVotersGoesOnWhateverALeftoverOfAnotherSays() {
+        Founding own = new Founding(new UUID(9, 9), Membership.ofVoters(List.of(N1, N2, N3)), true);
+        Driven founder = replica(N1, own);
+        founder.receive(N2, new FoundingState(List.of(N1.node()), FIRST, false));
+        founder.drain();
+        assertThat(founder.core.fault()).isNull();
+    }
+
+    /** Its last change has left out who leads, and who is to hand over to it. */
+    @Test
+    void theLastVoterTakesOrdersFromTheLeaderThatMadeItThat() {
+        Founding own = new Founding(new UUID(9, 9), Membership.ofVoters(List.of(N1, N2, N3)), true);
+        Driven last = replica(N1, own);
+        Entry alone =
+                new Entry(
+                        3,
+                        1,
+                        EntryKind.CONFIGURATION,
+                        0,
+                        MembershipFormat.encode(Membership.ofVoters(List.of(N1))));
+        last.receive(N2, new AppendEntries(3, LogPosition.ZERO, List.of(alone), 0));
+        last.drain();
+        last.receive(N2, new AppendEntries(3, new LogPosition(3, 1), List.of(), 1));
+        last.receive(N2, new TimeoutNow(3));
+        last.drain();
+        assertThat(last.core.role()).isEqualTo(Role.LEADER);
+    }
+
+    @Test
+    void membersOfTheFirstGroupGoOnWhenTheyHearOfTheSecond() {
+        Founding own = second().core.state.bootstrap.held();
+        Driven member = replica(N2, FIRST);
+        member.effects.clear();
+        member.receive(N1, new FoundingState(List.of(N1.node()), own, false));
+        member.drain();
+        assertThat(member.core.fault()).isNull();
+        assertThat(asked(member, N1)).extracting(FoundingState::founding).contains(FIRST);
+    }
+}

@@ -1,0 +1,50 @@
+package dev.lockstep.raft.core.progress;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class RetransmissionTimeoutTest {
+    private static final long LEAST = 500;
+    private final RetransmissionTimeout time = new RetransmissionTimeout();
+
+    @Test
+    void aReplicaThatAnswersAtOnceIsAskedAgainSoon() {
+        time.sent(0);
+        time.answered(10, false);
+        assertThat(time.timeoutNanos(LEAST)).isEqualTo(LEAST);
+    }
+
+    /** Else all is sent again and again to who is behind, and it never catches up. */
+    @Test
+    void aReplicaThatIsBusyIsAskedAgainOnceAndThenGivenTheTimeThatItTakes() {
+        time.sent(0);
+        time.retransmitted();
+        assertThat(time.timeoutNanos(LEAST)).isEqualTo(2 * LEAST);
+        time.sent(500);
+        time.answered(800, false);
+        assertThat(time.timeoutNanos(LEAST))
+                .as("nobody knows to which of both that was the answer")
+                .isEqualTo(2 * LEAST);
+        time.sent(1_000);
+        time.answered(1_800, true);
+        assertThat(time.timeoutNanos(LEAST)).isEqualTo(1_600);
+        for (int i = 0; i < 20; i++) {
+            time.answered(1_800, true);
+        }
+        assertThat(time.timeoutNanos(LEAST)).as("it is quick again").isEqualTo(LEAST);
+    }
+
+    @Test
+    void aReplicaThatIsSilentIsTriedNowAndThenStill() {
+        time.sent(0);
+        for (int i = 0; i < 100; i++) {
+            time.retransmitted();
+        }
+        assertThat(time.timeoutNanos(LEAST)).isEqualTo(8 * LEAST);
+        time.answered(1_000_000, false);
+        time.sent(1_000_000);
+        time.answered(1_000_010, false);
+        assertThat(time.timeoutNanos(LEAST)).isEqualTo(LEAST);
+    }
+}

@@ -1,0 +1,30 @@
+package dev.lockstep.raft.core.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+/** Since when something makes no progress. */
+class StallTimerTest {
+    @Test
+    void itRunsFromTheFirstOfWhatIsAskedForOrTheLastAnswer() {
+        StallTimer stall = new StallTimer();
+        assertThat(stall.nanos(5)).isZero();
+        stall.started(10);
+        stall.started(20);
+        assertThat(stall.nanos(30)).isEqualTo(20);
+        stall.completed(40);
+        assertThat(stall.nanos(50)).as("one still waits").isEqualTo(10);
+        stall.completed(60);
+        assertThat(stall.nanos(70)).isZero();
+    }
+
+    @Test
+    void itIsIdleOnlyWhileNothingWaits() {
+        StallTimer stall = new StallTimer();
+        stall.started(10);
+        assertThat(stall.idleNanos(30)).isZero();
+        stall.completed(40);
+        assertThat(stall.idleNanos(50)).isEqualTo(40);
+    }
+}
