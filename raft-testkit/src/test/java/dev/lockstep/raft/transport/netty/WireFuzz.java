@@ -12,14 +12,18 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.testkit.fuzz.Fuzz;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.codec.MessageFormats;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 
-/** One frame, from a proven peer and from nobody; an envelope that is read is written the same. */
+/** Decodes a frame before and after the handshake. A decoded envelope must survive a round trip. */
 public final class WireFuzz {
-    private static final NodeId SPEAKER = NodeId.of("n1");
+    private static final NodeId SENDER = NodeId.of("n1");
     private static final long FIXED_BYTES = 64 << 10;
 
     private WireFuzz() {}
@@ -34,19 +38,19 @@ public final class WireFuzz {
                 FIXED_BYTES,
                 () -> {
                     WireFrames frames = new WireFrames();
-                    Envelope read = frames.decode(input.clone(), SPEAKER);
+                    Envelope read = frames.decode(input.clone(), SENDER);
                     byte[] written = frames.encode(read);
-                    if (!frames.decode(written, SPEAKER).equals(read)) {
-                        throw new AssertionError(read + " is read otherwise when it is written");
+                    if (!frames.decode(written, SENDER).equals(read)) {
+                        throw new AssertionError(read + " changed in a round trip");
                     }
                 });
     }
 
     public static List<byte[]> seeds() {
         WireFrames frames = new WireFrames();
-        ReplicaId self = new ReplicaId(SPEAKER, new UUID(1, 2));
+        ReplicaId self = new ReplicaId(SENDER, new UUID(1, 2));
         Entry entry = new Entry(2, 4, EntryKind.COMMAND, 5, Payload.of("command"));
-        HostIdentity host = new HostIdentity(new ClusterId("c"), SPEAKER, new UUID(1, 2), 3, 4);
+        HostIdentity host = new HostIdentity(new ClusterId("c"), SENDER, new UUID(1, 2), 3, 4);
         byte[] hello =
                 HandshakeFrames.encode(
                         new Frame.Hello(
@@ -65,7 +69,7 @@ public final class WireFuzz {
                                 self,
                                 new AppendEntries(2, new LogPosition(2, 3), List.of(entry), 3))));
         seeds.add(Arrays.copyOfRange(hello, Integer.BYTES, hello.length));
-        // Many small envelopes in one frame, whose refusal once named them all.
+        // Many small envelopes in one frame, which the error message must not list.
         byte[] small = {4 << 3 | 2, 3, (byte) 0x82, 3, 0};
         byte[] many = new byte[40 * small.length];
         for (int at = 0; at < many.length; at += small.length) {

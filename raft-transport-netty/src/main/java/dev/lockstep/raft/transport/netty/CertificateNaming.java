@@ -8,15 +8,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Says whether a certificate was made out to a node. Where it was issued and whether it is valid
- * has been checked before. Called on the transport's loop: must not block.
+ * Decides whether a certificate identifies a node. The transport checks the issuer and the validity
+ * period separately.
+ *
+ * <p>Implementations must be thread-safe and must not block. They are called on the transport's
+ * event loop for a peer's certificate, and on the starting or reloading thread for the host's own.
  */
 @FunctionalInterface
 public interface CertificateNaming {
     /**
-     * A subject alternative name is the node id itself as a DNS name ({@code DNS:n1}), or the URI
-     * {@code lockstep://CLUSTER/NODE}. The second form holds in one cluster only, for authorities
-     * that issue for several. Case matters, and there are no wildcards.
+     * Accepts a subject alternative name that is either the node id as a DNS name ({@code DNS:n1})
+     * or the URI {@code lockstep://CLUSTER/NODE}. Use the URI if one CA serves several clusters.
+     * Matching is case-sensitive, without wildcards.
      */
     CertificateNaming ALTERNATIVE_NAMES =
             (certificate, cluster, node) -> {
@@ -26,17 +29,24 @@ public interface CertificateNaming {
             };
 
     /**
-     * @param node whom the other side claims to be, or this host itself
+     * Returns whether the certificate identifies the node.
+     *
+     * @param certificate the leaf certificate of a peer or of this host
+     * @param cluster the cluster id that its holder claims
+     * @param node the node id that its holder claims
      */
     boolean isOf(X509Certificate certificate, ClusterId cluster, NodeId node);
 
-    /** The certificate's DNS and URI names, as {@code openssl} writes them. */
+    /**
+     * Returns the certificate's DNS and URI subject alternative names in OpenSSL notation, such as
+     * {@code DNS:n1}. The list is empty if the extension is absent or malformed.
+     */
     static List<String> names(X509Certificate certificate) {
         List<String> names = new ArrayList<>();
         try {
             var alternatives = certificate.getSubjectAlternativeNames();
             if (alternatives != null) {
-                for (List<?> name : alternatives) { // a type of RFC 5280, then the value
+                for (List<?> name : alternatives) { // RFC 5280 type, then value
                     if (name.get(0).equals(2)) {
                         names.add("DNS:" + name.get(1));
                     } else if (name.get(0).equals(6)) {
@@ -45,7 +55,7 @@ public interface CertificateNaming {
                 }
             }
         } catch (CertificateParsingException e) {
-            return List.of(); // it names nobody
+            return List.of();
         }
         return names;
     }

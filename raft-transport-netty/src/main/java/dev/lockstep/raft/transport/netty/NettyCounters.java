@@ -1,20 +1,21 @@
 package dev.lockstep.raft.transport.netty;
 
 /**
- * What a {@link NettyTransport} has counted since its start.
+ * Holds the counters of a {@link NettyTransport}, cumulative since its start. Immutable.
  *
  * @param framesSent envelopes queued for a connected peer
- * @param framesReceived envelopes given to the receiver
- * @param bytesReceived bytes read from all connections
- * @param sendsRefused envelopes that {@link NettyTransport#send} refused: not connected, queue
- *     full, or too large
- * @param connectionsRefused handshakes that this host or the other side refused
- * @param malformed connections closed since they sent what is no frame
- * @param oversize connections closed since they announced a frame beyond the limit
- * @param handshakeTimeouts connections closed since they didn't finish their handshake in time
- * @param keepaliveTimeouts connections closed since the peer had fallen silent
- * @param unknownDropped frames dropped since they hold what only a later version knows
- * @param receiverFailures connections closed since the receiver threw
+ * @param framesReceived envelopes delivered to the receiver
+ * @param bytesReceived bytes read from all connections, after decryption
+ * @param sendsRefused envelopes that {@link NettyTransport#send} rejected because the peer was
+ *     disconnected, its queue was full, memory was short or the frame was too large
+ * @param connectionsRefused handshakes that either side refused
+ * @param malformed connections closed because of a malformed or unexpected frame
+ * @param oversize connections closed because a frame's length exceeded the limit
+ * @param handshakeTimeouts connections closed because the handshake timed out
+ * @param keepaliveTimeouts connections closed because the peer stopped responding
+ * @param unknownDropped frames and envelopes dropped because this version does not know their
+ *     content
+ * @param receiverFailures connections closed because the receiver threw an exception
  */
 public record NettyCounters(
         long framesSent,

@@ -5,31 +5,34 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every limit and time of a {@link NettyTransport}, with its unit. {@link #defaults} suits hosts of
- * one region; {@link #with} changes single values. All hosts of a cluster should have the same
- * {@code maxFrameBytes}.
+ * Configures the limits and timeouts of a {@link NettyTransport}. Immutable.
  *
- * @param bindAddress where to listen, when it isn't the host's own address in the peer list (behind
- *     a NAT or in a container); null to listen there
- * @param connectTimeout after it a dial that got no answer is given up, and a peer whose name
- *     server hasn't answered is dialled where it was last
- * @param handshakeTimeout after it a connection that didn't prove who it is gets closed
- * @param maxFrameBytes the largest frame, both ways; a peer that announces a larger one is
- *     disconnected before anything is allocated
- * @param maxQueuedControlBytes small and urgent frames (votes, heartbeats, acknowledgements) that
- *     wait for one peer's socket; once there are as many they are refused, as they then say nothing
- *     new. The last frame that is accepted may exceed it
- * @param maxQueuedLogBytes the same for frames with commands and their answers
- * @param maxQueuedSnapshotBytes the same for parts of snapshots
- * @param minBackoff the wait before the first redial; each further one takes twice as long, less a
- *     random part of up to a half
- * @param maxBackoff the longest wait before a redial
- * @param keepaliveInterval how often a peer is asked whether it still reads
- * @param keepaliveTimeout after it a connection whose peer doesn't answer, or doesn't read, is
- *     closed and redialled
- * @param listedPeersOnly whether to refuse every host that isn't in the peer list, though it says
- *     where it is reached, and to dial none. Who is to join must be in the lists of the others
- *     first then
+ * <p>{@link #defaults} suits hosts in one region, and {@link #with} changes individual values.
+ * Durations must be from 1 ms to 1 day, except that {@code maxBackoff} has no upper bound. Queue
+ * limits must be positive. Once a queue reaches its limit further sends are rejected, so it exceeds
+ * the limit by at most one frame.
+ *
+ * @param bindAddress the address to listen on, for example with NAT or in a container. Default:
+ *     null, for the host's own address in the peer list
+ * @param connectTimeout the timeout of a TCP connect. Also the time to wait for an address lookup
+ *     before dialling the peer's last known address. Default: 2 s
+ * @param handshakeTimeout the time allowed for the handshake, including TLS. Default: 5 s
+ * @param maxFrameBytes the largest frame to send or receive, from 64 KiB to 1 GiB; use the same
+ *     value on all hosts. A peer that announces a larger frame is disconnected before memory is
+ *     allocated. Default: 72 MiB
+ * @param maxQueuedControlBytes the per-peer queue limit for control messages, such as votes,
+ *     heartbeats and acknowledgements. Default: 16 MiB
+ * @param maxQueuedLogBytes the per-peer queue limit for entries, forwarded proposals and their
+ *     results. Default: 32 MiB
+ * @param maxQueuedSnapshotBytes the per-peer queue limit for snapshot chunks. Default: 8 MiB
+ * @param minBackoff the delay before the first reconnect. It doubles with each retry, and jitter
+ *     shortens each delay by up to half. Default: 50 ms
+ * @param maxBackoff the longest delay before a reconnect, at least {@code minBackoff}. Default: 2 s
+ * @param keepaliveInterval the time between pings. Default: 2 s
+ * @param keepaliveTimeout how long a peer may fail to respond or read before the transport
+ *     reconnects. Default: 6 s
+ * @param listedPeersOnly whether to accept and dial only hosts in the peer list. A new node must
+ *     then be added to the other hosts' lists before it joins. Default: false
  */
 public record NettyOptions(
         @Nullable InetSocketAddress bindAddress,
@@ -50,9 +53,8 @@ public record NettyOptions(
                     null,
                     Duration.ofSeconds(2),
                     Duration.ofSeconds(5),
-                    72 * MIB, // a payload of 64 MiB, the most that a group takes, and room
-                    // around it
-                    16L * MIB, // some hundred thousand heartbeats
+                    72 * MIB, // the largest payload, 64 MiB, plus overhead
+                    16L * MIB, // several hundred thousand heartbeats
                     32L * MIB,
                     8L * MIB,
                     Duration.ofMillis(50),
@@ -80,19 +82,18 @@ public record NettyOptions(
         positive("maxQueuedSnapshotBytes", maxQueuedSnapshotBytes);
     }
 
-    /** What {@link NettyTransport#plaintext()} runs with. */
+    /** Returns the default options. */
     public static NettyOptions defaults() {
         return DEFAULTS;
     }
 
-    /** A builder that begins with these options. */
+    /** Returns a builder initialized with these options. */
     public Builder with() {
         return new Builder(this);
     }
 
     private static void positive(String option, Duration value) {
-        // A day is beyond every sensible time here, and keeps all sums of nanoseconds far from
-        // overflow.
+        // The upper bound keeps sums of nanoseconds from overflowing.
         if (value.toMillis() < 1 || value.compareTo(Duration.ofDays(1)) > 0) {
             throw new IllegalArgumentException(option + " must be 1 ms to 1 day: " + value);
         }
@@ -105,7 +106,8 @@ public record NettyOptions(
     }
 
     /**
-     * Collects values; {@link #build} checks them. Setters are named as the options that they set.
+     * Builds {@link NettyOptions}. Each setter sets the option of the same name, and {@link #build}
+     * validates the values. Not thread-safe.
      */
     public static final class Builder {
         private @Nullable InetSocketAddress bindAddress;
@@ -136,7 +138,7 @@ public record NettyOptions(
             listedPeersOnly = from.listedPeersOnly;
         }
 
-        /** Port 0 lets the system choose one. */
+        /** Sets the address to listen on. Port 0 selects an ephemeral port. */
         public Builder bindAddress(InetSocketAddress value) {
             bindAddress = value;
             return this;
@@ -172,7 +174,7 @@ public record NettyOptions(
             return this;
         }
 
-        /** The first and the longest wait before a redial. */
+        /** Sets {@code minBackoff} and {@code maxBackoff}. */
         public Builder backoff(Duration min, Duration max) {
             minBackoff = min;
             maxBackoff = max;
@@ -195,7 +197,9 @@ public record NettyOptions(
         }
 
         /**
-         * @throws IllegalArgumentException when a value is out of its bounds; the message names it
+         * Returns the options.
+         *
+         * @throws IllegalArgumentException if a value is out of range; the message names the option
          */
         public NettyOptions build() {
             return new NettyOptions(

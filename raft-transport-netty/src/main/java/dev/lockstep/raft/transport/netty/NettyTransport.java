@@ -6,6 +6,13 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
+import dev.lockstep.raft.transport.netty.address.ExplainingResolver;
+import dev.lockstep.raft.transport.netty.address.NameLookup;
+import dev.lockstep.raft.transport.netty.connection.TransportCounters;
+import dev.lockstep.raft.transport.netty.connection.TransportRuntime;
+import dev.lockstep.raft.transport.netty.platform.Dependencies;
+import dev.lockstep.raft.transport.netty.tls.KeySources;
+import dev.lockstep.raft.transport.netty.tls.TlsManager;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
@@ -17,22 +24,24 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries envelopes over TCP. Each host dials each peer and sends on the connection that it
- * dialled; one thread, named {@code lockstep-net-<node>}, does all of it and is lent to run the
- * cores. The wire format is documented in {@code docs/wire-format.md}.
+ * Sends Raft messages over TCP, with optional mutual TLS. Each host dials each peer and sends on
+ * the connection that it dialled. One thread, {@code lockstep-net-<node>}, performs all socket I/O
+ * and also serves as the host's first core loop.
  *
- * <p>What this transport never does is tell a peer's bytes to anybody before both sides have proven
- * that they are of one cluster, speak a common version, and are who the other expects. A transport
- * serves one host, once.
+ * <p>No message is delivered until a handshake has shown that both sides belong to the same
+ * cluster, share a protocol version and have the expected node ids. See {@code
+ * docs/internals/wire-format.md}.
+ *
+ * <p>An instance serves one host and cannot be restarted. Once started, it is thread-safe.
  */
 public final class NettyTransport implements Transport {
     private final NettyOptions options;
     private final NameLookup lookup;
     private final @Nullable TlsOptions tlsOptions;
     private final @Nullable SslProvider tlsProvider;
-    private final Tally tally = new Tally();
+    private final TransportCounters counters = new TransportCounters();
     private final AtomicBoolean used = new AtomicBoolean();
-    private volatile @Nullable Station station;
+    private volatile @Nullable TransportRuntime runtime;
 
     /**
      * @param tls null for plaintext
@@ -50,28 +59,41 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * Without encryption, and with identities that are claimed and not proven by a key: for
-     * loopback and for networks that only the cluster's hosts can reach.
+     * Creates a transport with default options and no encryption or authentication. Use it only on
+     * loopback, or on a network that only the cluster's hosts can reach.
      */
     public static NettyTransport plaintext() {
         return plaintext(NettyOptions.defaults());
     }
 
-    /** The same with other limits and times. */
+    /**
+     * Creates a transport like {@link #plaintext()}, with the given options.
+     *
+     * @param options the limits and timeouts
+     */
     public static NettyTransport plaintext(NettyOptions options) {
         return new NettyTransport(options, null, null, NameLookup.SYSTEM);
     }
 
     /**
-     * With TLS on every connection, and a certificate on both sides of it that names the node. It
-     * is done by OpenSSL where {@code netty-tcnative} is on the class path and no cipher suites are
-     * chosen, else by the JDK.
+     * Creates a transport with mutual TLS and default options. Each host's certificate must name
+     * its node id.
+     *
+     * <p>The transport uses OpenSSL if {@code netty-tcnative} is available, no cipher suites are
+     * specified and no certificate has an EdDSA key. Otherwise it uses the JDK's provider.
+     *
+     * @param tls the certificate, key and trusted CAs, which are read when the transport starts
      */
     public static NettyTransport tls(TlsOptions tls) {
         return tls(tls, NettyOptions.defaults());
     }
 
-    /** The same with other limits and times. */
+    /**
+     * Creates a transport like {@link #tls(TlsOptions)}, with the given options.
+     *
+     * @param tls the certificate, key and trusted CAs
+     * @param options the limits and timeouts
+     */
     public static NettyTransport tls(TlsOptions tls, NettyOptions options) {
         return new NettyTransport(options, tls, null, NameLookup.SYSTEM);
     }
@@ -79,17 +101,18 @@ public final class NettyTransport implements Transport {
     /**
      * {@inheritDoc}
      *
-     * @throws IOException when the address can't be listened on, the files for TLS can't be used,
-     *     or Netty or protobuf-java is missing or unsupported
-     * @throws InterruptedIOException when the thread is interrupted; its interrupt status stays set
-     * @throws IllegalArgumentException when the peers don't name this host
-     * @throws IllegalStateException when it was started before
+     * @throws IOException if the address cannot be bound, the TLS files are unusable, or Netty or
+     *     protobuf-java is missing or unsupported
+     * @throws InterruptedIOException if the thread is interrupted; its interrupt status stays set
+     * @throws IllegalArgumentException if the peer list does not include this host
+     * @throws IllegalStateException if the transport was already started or closed
      */
     @Override
     public void start(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {
         if (!used.compareAndSet(false, true)) {
             throw new IllegalStateException(
-                    "a transport is started once; make a new one for " + identity.node());
+                    "a transport can only be started once; create a new one for "
+                            + identity.node());
         }
         try {
             open(identity, peers, receiver);
@@ -111,15 +134,35 @@ public final class NettyTransport implements Transport {
 
     private void open(HostIdentity identity, Peers peers, Receiver receiver) throws IOException {
         Dependencies.check(identity);
-        Tls tls = null;
+        TlsManager tls = null;
         if (tlsOptions != null) {
             SslProvider provider =
                     tlsProvider == null ? SslContext.defaultServerProvider() : tlsProvider;
-            tls = new Tls(tlsOptions, provider, identity);
+            tls = new TlsManager(keySources(tlsOptions), provider, identity);
         }
-        Station started = new Station(identity, peers, options, receiver, tls, tally, lookup);
-        station = started;
+        TransportRuntime started =
+                new TransportRuntime(
+                        identity, explaining(peers), options, receiver, tls, counters, lookup);
+        runtime = started;
         started.listen(lookup);
+    }
+
+    /** Unwraps the key stores, whose secrets are visible only in this package. */
+    static KeySources keySources(TlsOptions tls) {
+        return new KeySources(tls, unwrap(tls.keyStore()), unwrap(tls.trustStore()));
+    }
+
+    private static KeySources.@Nullable Store unwrap(TlsOptions.@Nullable Store store) {
+        return store == null
+                ? null
+                : new KeySources.Store(store.loaded, store.password, store.alias);
+    }
+
+    /** Lets error messages name the SRV query that found no address. */
+    static Peers explaining(Peers peers) {
+        return peers.resolver() instanceof SrvResolver srv
+                ? new Peers(peers.nodes(), new ExplainingResolver(srv, srv::explainAbsence))
+                : peers;
     }
 
     private static IOException interrupted(HostIdentity identity, @Nullable IOException cause) {
@@ -153,61 +196,61 @@ public final class NettyTransport implements Transport {
     }
 
     /**
-     * {@inheritDoc} Tasks that the lent loop holds are still run, those that wait for a time are
-     * forgotten. Called on the loop itself it doesn't wait, since the loop can't wait for its own
-     * end.
+     * {@inheritDoc}
+     *
+     * <p>Tasks already queued on the event loop still run, and pending timers are dropped. Waits
+     * for the loop to terminate, unless called on the loop itself.
      */
     @Override
     public void close() {
         used.set(true);
-        Station closing = station;
+        TransportRuntime closing = runtime;
         if (closing != null) {
             closing.close();
         }
     }
 
     /**
-     * Reads the files for TLS again, at once. Connections that are there live on with the
-     * certificates that they began with.
+     * Reloads the certificate, key and trusted CAs now. Open connections are not affected.
      *
-     * @throws IOException when they can't be used, or the certificate has expired; the old ones
-     *     stay in use
-     * @throws IllegalStateException when this transport has no TLS, or isn't started
+     * @throws IOException if a source is unusable, or the certificate is outside its validity
+     *     period or would be refused by peers; the previous credentials stay in use
+     * @throws IllegalStateException if this transport has no TLS or is not started
      */
     public void reloadCertificates() throws IOException {
         tls().reload();
     }
 
     /**
-     * Until when this host's certificate is valid, and the intermediate ones in its file. Alert on
-     * it in time.
+     * Returns the earliest expiry of this host's certificate and its intermediates. New connections
+     * fail after that time, so alert on it in advance.
      *
-     * @throws IllegalStateException when this transport has no TLS, or isn't started
+     * @throws IllegalStateException if this transport has no TLS or is not started
      */
     public Instant certificateExpiry() {
         return tls().expiry();
     }
 
-    private Tls tls() {
-        Station running = station;
-        Tls tls = running == null ? null : running.tls();
+    private TlsManager tls() {
+        TransportRuntime running = runtime;
+        TlsManager tls = running == null ? null : running.tls();
         if (tls == null) {
-            throw new IllegalStateException("this transport has no TLS, or isn't started");
+            throw new IllegalStateException("this transport has no TLS or is not started");
         }
         return tls;
     }
 
-    /** What was counted since the start. Any thread may ask. */
+    /** Returns the current counter values. */
     public NettyCounters counters() {
-        return tally.read();
+        return counters.read();
     }
 
-    /** Where it listens: the port that the system chose, if it was asked to. */
+    /** Returns the listening address, with the actual port if port 0 was requested. */
     InetSocketAddress boundAddress() {
         return started().boundAddress();
     }
 
-    private Station started() {
-        return Objects.requireNonNull(station, "the transport isn't started");
+    private TransportRuntime started() {
+        return Objects.requireNonNull(runtime, "the transport is not started");
     }
 }

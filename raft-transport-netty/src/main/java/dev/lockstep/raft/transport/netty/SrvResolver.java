@@ -14,10 +14,14 @@ import javax.naming.directory.InitialDirContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds peers by the SRV records of one DNS name, such as {@code _raft._tcp.db.example.org}. A
- * record is a node's when its target is the node id or begins with it and a dot: {@code
- * n1.db.example.org} for {@code n1}, as Kubernetes names the pods of a headless service. Of several
- * the one with the lowest priority counts. Needs the JDK's module {@code jdk.naming.dns}.
+ * Resolves peers from the SRV records of one DNS name, such as {@code _raft._tcp.db.example.org}.
+ *
+ * <p>A record matches a node if its target is the node id, or starts with the node id and a dot,
+ * ignoring case. For example, {@code n1.db.example.org} matches {@code n1}, which is how Kubernetes
+ * names the pods of a headless service. Among several matches, the lowest priority value wins.
+ *
+ * <p>Results are not cached. This class is thread-safe and requires the JDK module {@code
+ * jdk.naming.dns}.
  */
 public final class SrvResolver implements PeerResolver {
     private static final String TYPE = "SRV";
@@ -30,13 +34,20 @@ public final class SrvResolver implements PeerResolver {
         this.servers = servers;
     }
 
-    /** Asks the name servers of this machine, anew at each dial. */
+    /**
+     * Creates a resolver that queries the system's name servers.
+     *
+     * @param name the DNS name of the SRV records
+     */
     public static SrvResolver of(String name) {
         return new SrvResolver(name, "dns:");
     }
 
     /**
-     * @param servers as {@code dns://10.0.0.1:53}, several with blanks between them
+     * Creates a resolver that queries the given name servers.
+     *
+     * @param name the DNS name of the SRV records
+     * @param servers space-separated URLs, such as {@code dns://10.0.0.1:53}
      */
     public static SrvResolver of(String name, String servers) {
         return new SrvResolver(name, servers);
@@ -45,7 +56,7 @@ public final class SrvResolver implements PeerResolver {
     @Override
     public @Nullable PeerAddress resolve(NodeId node) throws IOException {
         try {
-            Attribute records = ask();
+            Attribute records = lookUp();
             Srv best = null;
             for (Object text :
                     records == null
@@ -58,17 +69,15 @@ public final class SrvResolver implements PeerResolver {
             }
             return best == null ? null : new PeerAddress(node, best.target, best.port);
         } catch (NameNotFoundException e) {
-            return null; // nobody is registered yet
+            return null; // no node is registered yet
         } catch (NamingException | IllegalArgumentException e) {
             throw new IOException(query() + " failed: " + e, e);
         }
     }
 
-    /** Explains why a resolver returned null, as a suffix for a message; empty if unknown. */
-    static String explainAbsence(PeerResolver resolver, NodeId node) {
-        return resolver instanceof SrvResolver srv
-                ? " (" + srv.query() + " returned no target named " + node + " or " + node + ".*)"
-                : "";
+    /** Explains why {@link #resolve} returned null, as a suffix for a message. */
+    String explainAbsence(NodeId node) {
+        return " (" + query() + " returned no target named " + node + " or " + node + ".*)";
     }
 
     private String query() {
@@ -78,9 +87,9 @@ public final class SrvResolver implements PeerResolver {
                 + (servers.equals("dns:") ? "" : " at " + servers);
     }
 
-    // JNDI wants a Hashtable; its DNS provider gives texts only, and deserializes nothing.
+    // JNDI requires a Hashtable. Its DNS provider returns only text and deserializes nothing.
     @SuppressWarnings({"JdkObsolete", "BanJNDI"})
-    private @Nullable Attribute ask() throws NamingException {
+    private @Nullable Attribute lookUp() throws NamingException {
         Hashtable<String, String> environment = new Hashtable<>();
         environment.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
         environment.put(Context.PROVIDER_URL, servers);
@@ -95,11 +104,11 @@ public final class SrvResolver implements PeerResolver {
     }
 
     private record Srv(int priority, int port, String target) {
-        /** Reads {@code priority weight port target.}, which is how JNDI gives it. */
+        /** Parses JNDI's format, {@code priority weight port target.} */
         static Srv parse(String text) {
             String[] parts = text.split(" ", 4);
             if (parts.length < 4) {
-                throw new IllegalArgumentException("'" + text + "'");
+                throw new IllegalArgumentException("malformed SRV record '" + text + "'");
             }
             String target = parts[3];
             return new Srv(

@@ -9,9 +9,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A host's certificate and key, and the certificate authorities (CAs) that it trusts. Start with
- * {@link #of(Path, Path, Path)} for PEM files, {@link #pkcs12} or {@link #ofKeyStore}. All sources
- * are reloaded while the host runs; an unusable update changes nothing.
+ * Configures a host's certificate and key, and the certificate authorities (CAs) that it trusts.
+ * Start with {@link #of(Path, Path, Path)} for PEM files, {@link #pkcs12} or {@link #ofKeyStore}.
+ * All sources are reloaded while the host runs; an unusable update changes nothing. Instances are
+ * immutable.
  *
  * @param certificate the file with this host's certificate and its intermediates, in any order; the
  *     empty path for a {@link KeyStore} object
@@ -148,18 +149,22 @@ public record TlsOptions(
         return withSources(keyStore, NO_FILE, new Store(authorities, new char[0], null));
     }
 
+    /** Returns a copy with these protocols, by their JDK names. At least one is required. */
     public TlsOptions withProtocols(String... names) {
         return withSettings(List.of(names), ciphers, reloadInterval, naming);
     }
 
+    /** Returns a copy with these cipher suites. Naming any selects the JDK's TLS provider. */
     public TlsOptions withCiphers(String... suites) {
         return withSettings(protocols, List.of(suites), reloadInterval, naming);
     }
 
+    /** Returns a copy with this reload interval, which must be from 1 ms to 1 day. */
     public TlsOptions withReloadInterval(Duration interval) {
         return withSettings(protocols, ciphers, interval, naming);
     }
 
+    /** Returns a copy with this rule for matching certificates to nodes. */
     public TlsOptions withNaming(CertificateNaming rule) {
         return withSettings(protocols, ciphers, reloadInterval, rule);
     }

@@ -2,26 +2,30 @@ package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
+import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
+import dev.lockstep.raft.transport.netty.codec.MessageFormats;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The wire format without a network: one frame for one envelope, as this transport sends it, for
- * simulations, tools and tests. Needs no Netty. Used by one thread.
+ * Encodes and decodes envelopes in the transport's wire format, one per frame, for simulations,
+ * tools and tests. Needs neither a network nor Netty. Not thread-safe.
  */
 public final class WireFrames {
     private final FrameEncoder encoder;
     private final FrameDecoder decoder;
 
-    /** Ready to encode and decode. */
+    /** Creates a codec. */
     public WireFrames() {
         MessageFormats formats = new MessageFormats();
         encoder = new FrameEncoder(formats);
         decoder = new FrameDecoder(formats);
     }
 
-    /** The envelope's frame, without the length that comes before it on a connection. */
+    /** Returns the envelope's frame, without the length prefix that it has on a connection. */
     public byte[] encode(Envelope envelope) {
         long size = encoder.measure(envelope) - FrameEncoder.HEADER_BYTES;
         byte[] frame = new byte[Math.toIntExact(size)];
@@ -30,19 +34,27 @@ public final class WireFrames {
     }
 
     /**
-     * Reads one frame.
+     * Decodes a frame that holds one envelope.
      *
-     * @param frame what {@link #encode} returned; kept by the payloads in it, so never to be
-     *     changed
-     * @param speaker the node that a handshake would have proved
-     * @throws IOException when it is no frame, or carries no envelope that this version knows
+     * @param frame the result of {@link #encode}; payloads share this array, so do not modify it
+     *     afterwards
+     * @param speaker the sending node, which on a connection is known from the handshake
+     * @throws IOException if the frame is malformed, or does not hold exactly one envelope that
+     *     this version understands
+     * @throws IllegalArgumentException if a field has an invalid value
      */
     public Envelope decode(byte[] frame, NodeId speaker) throws IOException {
         List<Frame> read = decoder.decode(frame, speaker);
-        if (read.size() == 1 && read.get(0) instanceof Frame.Carried carried) {
+        if (read.size() == 1 && read.get(0) instanceof Frame.Data carried) {
             return carried.envelope();
         }
-        String what = read.size() == 1 ? read.get(0).toString() : read.size() + " envelopes";
-        throw new IOException("a frame that carries no envelope of this version: " + what);
+        String what =
+                read.size() > 1
+                        ? read.size() + " envelopes"
+                        : read.get(0) instanceof Frame.Unknown unknown
+                                ? unknown.what()
+                                : "a handshake or keepalive frame";
+        throw new IOException(
+                "expected one envelope that this version understands, but found " + what);
     }
 }

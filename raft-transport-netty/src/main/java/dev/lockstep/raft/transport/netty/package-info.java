@@ -1,5 +1,6 @@
 /**
- * Peer connections over TCP: framing, handshake, the protobuf codec, and reconnecting with backoff.
+ * Provides the TCP transport, with optional mutual TLS. Start with {@link
+ * dev.lockstep.raft.transport.netty.NettyTransport}, which runs its own event loop thread.
  */
 @NullMarked
 package dev.lockstep.raft.transport.netty;

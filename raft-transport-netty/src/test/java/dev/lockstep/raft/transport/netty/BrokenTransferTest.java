@@ -106,7 +106,7 @@ class BrokenTransferTest extends LeakChecked {
     }
 
     @Test
-    void aSnapshotGoesOnWhereItWasWhenItsConnectionsBreak() throws Exception {
+    void snapshotTransferResumesAfterReconnecting() throws Exception {
         NettyTransport at1 = transport();
         NettyTransport at2 = transport();
         List<NodeId> founders = List.of(NodeId.of("n1"));

@@ -50,7 +50,7 @@ class CoreThreadsTest {
     }
 
     @Test
-    void aThreadThatStoodStillAndReadNothingMakesNoLeaderOfTheOthersMissing() throws Exception {
+    void stalledEventLoopCausesNoElectionOnOtherLoops() throws Exception {
         startAll();
         try {
             for (RaftGroup other : others) {

@@ -1,6 +1,10 @@
 package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.codec.MessageFormats;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

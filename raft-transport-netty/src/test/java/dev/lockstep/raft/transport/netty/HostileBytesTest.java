@@ -5,6 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.codec.Codec;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -127,7 +131,7 @@ class HostileBytesTest extends LeakChecked {
     }
 
     @Test
-    void whatALaterVersionSendsIsDroppedAndTheConnectionKept() throws IOException {
+    void unknownContentIsDroppedAndTheConnectionKept() throws IOException {
         byte[] unknownFrame = {0, 0, 0, 2, 15 << 3 | 2, 0}; // field 15, empty
         Wire.Frame.Builder append =
                 Wire.Frame.parseFrom(
@@ -162,7 +166,7 @@ class HostileBytesTest extends LeakChecked {
     }
 
     @Test
-    void aHandshakeThatDripsIsClosedAtItsDeadline() throws IOException {
+    void slowHandshakeTimesOut() throws IOException {
         NettyOptions brief = TestNet.FAST.with().handshakeTimeout(Duration.ofMillis(100)).build();
         TestHost n3 = net.start(Samples.identity("n3", 1), brief);
         n1.awaitEvent("connected n3"); // an honest handshake is fast enough

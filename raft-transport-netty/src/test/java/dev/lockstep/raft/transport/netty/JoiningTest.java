@@ -105,8 +105,7 @@ class JoiningTest {
     }
 
     @Test
-    void aMemberComesBackAtAnotherAddressAndNeitherIsTheOldOneCorrectedAnywhere()
-            throws IOException {
+    void memberReturnsAtANewAddressWithoutReconfiguration() throws IOException {
         long before = leader().group().status().commit();
         stop("n2");
         Member moved = start("n2", theThreeAnd("n2"));

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeAll;
  * Fails a test class when Netty found a buffer that was never released. Surefire sets the paranoid
  * level.
  */
-abstract class LeakChecked {
+public abstract class LeakChecked {
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
 
     static {

@@ -73,7 +73,7 @@ class LostFounderTest {
     }
 
     @Test
-    void itFoundsNothingAndIsReplaced() throws IOException {
+    void wipedNodeDoesNotBootstrapAndIsReplaced() throws IOException {
         foundAloneAndLoseTheFounder();
         Member other = members.get(0);
         Member back = start("n1", names.peers(), LostFounderTest::found);
@@ -85,7 +85,7 @@ class LostFounderTest {
     }
 
     @Test
-    void itWaitsWhileNobodyElseIsThere() throws IOException {
+    void wipedNodeWaitsWhileItsPeersAreDown() throws IOException {
         foundAloneAndLoseTheFounder();
         closeAll();
         members.clear();
@@ -100,7 +100,7 @@ class LostFounderTest {
     }
 
     @Test
-    void itIsOpenedToJoinAndFoundsNothingThoughNobodyIsThere() throws IOException {
+    void joiningNodeDoesNotBootstrapWhileItsPeersAreDown() throws IOException {
         foundAloneAndLoseTheFounder();
         closeAll();
         members.clear();
@@ -128,7 +128,7 @@ class LostFounderTest {
 
     /** Its settings are those that it founded the group with, so it can't know of the others. */
     @Test
-    void whoNamesNobodyElseFoundsASecondGroupAndStopsWhenTheOthersComeWhoGoOn() throws IOException {
+    void duplicateBootstrapStopsWhenTheOriginalGroupConnects() throws IOException {
         foundAloneAndLoseTheFounder();
         Member other = members.get(0);
         Member back = start("n1", names.peers().subList(0, 1), LostFounderTest::found);

@@ -16,6 +16,7 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.transport.netty.codec.Frame;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -69,7 +70,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void theSpeakerIsTheNodeThatTheHandshakeProved() throws IOException {
+    void senderIsTheNodeIdentifiedByTheHandshake() throws IOException {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
         n1.awaitEvent("connected n2");
@@ -79,7 +80,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void theReceiverIsCalledOnTheLentLoopAndHearsTheEndOfEachBatch() throws IOException {
+    void receiverGetsMessagesAndBatchEndsOnTheEventLoop() throws IOException {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
         n1.awaitEvent("connected n2");
@@ -95,7 +96,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void whatIsQueuedBetweenTwoFlushesArrivesAsOneBatch() throws IOException {
+    void messagesBetweenTwoFlushesArriveAsOneBatch() throws IOException {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
         n1.awaitEvent("connected n2");
@@ -185,7 +186,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void whoMovedIsFoundThoughEveryLookupTakesTooLong() throws Exception {
+    void movedPeerIsFoundEvenIfEveryLookupTimesOut() throws Exception {
         NettyOptions impatient = TestNet.FAST.with().connectTimeout(Duration.ofMillis(50)).build();
         TestHost n1;
         RawPeer before;
@@ -262,7 +263,7 @@ class NettyTransportTest extends LeakChecked {
 
     /** As when the port is that of another program. */
     @Test
-    void aDialThatEndsBeforeItsHandshakeIsToldOnce() throws Exception {
+    void disconnectBeforeTheHandshakeIsLoggedOnce() throws Exception {
         List<String> lines = new CopyOnWriteArrayList<>();
         AppenderBase<ILoggingEvent> appender =
                 new AppenderBase<>() {
@@ -311,7 +312,7 @@ class NettyTransportTest extends LeakChecked {
             }
             assertThat(n1.counters().sendsRefused()).isEqualTo(1);
             for (int i = 0; i < accepted; i++) {
-                assertThat(n2.read()).isInstanceOf(Frame.Carried.class);
+                assertThat(n2.read()).isInstanceOf(Frame.Data.class);
             }
             await().until(() -> n1.send("n2", big));
             n2.close();
@@ -335,7 +336,7 @@ class NettyTransportTest extends LeakChecked {
             Envelope heartbeat = new Envelope(7, big.from(), new Heartbeat(1, 0, 0));
             assertThat(n1.send("n2", heartbeat)).isTrue();
             int before = 0;
-            while (!((Frame.Carried) n2.read()).envelope().message().equals(heartbeat.message())) {
+            while (!((Frame.Data) n2.read()).envelope().message().equals(heartbeat.message())) {
                 before++;
             }
             // What the socket had already: two times 128 KiB, and what the system adds.
@@ -422,7 +423,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void aConnectionThatEndsAsSoonAsItIsThereIsDialledEverLessOften() throws IOException {
+    void shortLivedConnectionsBackOff() throws IOException {
         NettyOptions patient =
                 TestNet.FAST.with().backoff(Duration.ofMillis(20), Duration.ofSeconds(1)).build();
         try (ServerSocket server = RawPeer.listen()) {
@@ -441,7 +442,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void theLentLoopKeepsDeadlinesAndForgetsWhatIsCancelled() throws Exception {
+    void eventLoopRunsTimersUnlessCancelled() throws Exception {
         TestHost n1 = net.start("n1");
         EventLoop loop = n1.transport.loop();
         assertThat(loop.inLoop()).isFalse();
@@ -466,7 +467,7 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
-    void closeEndsTheThreadAndTellsTheReceiverNothingMore() throws IOException {
+    void closeStopsTheThreadWithoutNotifyingTheReceiver() throws IOException {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
         n1.awaitEvent("connected n2");

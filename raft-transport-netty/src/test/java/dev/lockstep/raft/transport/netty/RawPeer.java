@@ -2,6 +2,11 @@ package dev.lockstep.raft.transport.netty;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.codec.Codec;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.codec.MessageFormats;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,7 +21,7 @@ import java.util.Deque;
 import java.util.List;
 
 /** The other end of a connection as a plain socket, which can say anything. */
-final class RawPeer implements AutoCloseable {
+public final class RawPeer implements AutoCloseable {
     private final Socket socket;
     private final DataInputStream in;
     private final Deque<Frame> held = new ArrayDeque<>();
@@ -27,7 +32,7 @@ final class RawPeer implements AutoCloseable {
         this.in = new DataInputStream(socket.getInputStream());
     }
 
-    static RawPeer dial(InetSocketAddress address) throws IOException {
+    public static RawPeer dial(InetSocketAddress address) throws IOException {
         return new RawPeer(new Socket(address.getAddress(), address.getPort()));
     }
 
@@ -41,15 +46,15 @@ final class RawPeer implements AutoCloseable {
         return peer;
     }
 
-    static byte[] hello(HostIdentity as, String target) {
+    public static byte[] hello(HostIdentity as, String target) {
         return HandshakeFrames.encode(new Frame.Hello(1, 1, as, NodeId.of(target), 42, 2000, null));
     }
 
-    static ServerSocket listen() throws IOException {
+    public static ServerSocket listen() throws IOException {
         return new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     }
 
-    void send(byte[]... parts) throws IOException {
+    public void send(byte[]... parts) throws IOException {
         OutputStream out = socket.getOutputStream();
         for (byte[] part : parts) {
             out.write(part);
@@ -58,7 +63,7 @@ final class RawPeer implements AutoCloseable {
     }
 
     /** What comes next, in a frame of its own or not; null at the end of the connection. */
-    Frame read() throws IOException {
+    public Frame read() throws IOException {
         if (!held.isEmpty()) {
             return held.remove();
         }
@@ -88,7 +93,7 @@ final class RawPeer implements AutoCloseable {
     }
 
     /** Accepts a dial as {@code identity}. */
-    static RawPeer answer(ServerSocket server, HostIdentity identity) throws IOException {
+    public static RawPeer answer(ServerSocket server, HostIdentity identity) throws IOException {
         RawPeer peer = new RawPeer(server.accept());
         peer.expectMagic();
         Frame.Hello hello = (Frame.Hello) peer.read();
@@ -113,7 +118,7 @@ final class RawPeer implements AutoCloseable {
         }
     }
 
-    boolean closedByOther() throws IOException {
+    public boolean closedByOther() throws IOException {
         return read() == null;
     }
 

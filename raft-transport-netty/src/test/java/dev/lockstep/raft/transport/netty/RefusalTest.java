@@ -8,6 +8,9 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.codec.Codec;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -113,7 +116,7 @@ class RefusalTest extends LeakChecked {
     }
 
     @Test
-    void whoTakesListedPeersOnlyRefusesAHostThatSaysWhereItIs() throws IOException {
+    void listedPeersOnlyRefusesAHostThatAdvertisesAnAddress() throws IOException {
         NettyOptions listed = TestNet.FAST.with().listedPeersOnly(true).build();
         TestHost n1 = net.start(Samples.identity("n1", 1), listed);
         TestHost stranger = net.startKnowing("n9", "n1");
@@ -184,7 +187,7 @@ class RefusalTest extends LeakChecked {
             holder.send(new Codec().encode(Samples.append("n2", 1, Payload.of("still here"))));
             n1.awaitReceived(1);
             assertThat(n1.send("n2", Samples.append("n1", 1, Payload.EMPTY))).isTrue();
-            assertThat(dialled.read()).isInstanceOf(Frame.Carried.class);
+            assertThat(dialled.read()).isInstanceOf(Frame.Data.class);
             assertThat(n1.events).doesNotContain("disconnected n2");
             holder.close();
             dialled.close();
@@ -266,7 +269,7 @@ class RefusalTest extends LeakChecked {
     }
 
     @Test
-    void strangersUnderEverNewNamesAreToldOfWithinABound() throws IOException {
+    void refusalReportsAreBoundedAcrossNodeIds() throws IOException {
         TestHost n1 = net.start("n1");
         for (int i = 0; i < 100; i++) {
             HostIdentity stranger =
@@ -282,7 +285,7 @@ class RefusalTest extends LeakChecked {
     }
 
     @Test
-    void aRefusalThatRepeatsIsToldOnce() throws IOException {
+    void repeatedRefusalIsReportedOnce() throws IOException {
         TestHost n1 = net.start("n1");
         for (int i = 0; i < 20; i++) {
             refusalOf(n1, Samples.identity("n9", 1), "n1");

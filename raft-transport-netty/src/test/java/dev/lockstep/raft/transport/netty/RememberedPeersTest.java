@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.transport.netty.codec.Codec;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -46,7 +49,7 @@ class RememberedPeersTest extends LeakChecked {
     }
 
     @Test
-    void whoDialsIsNotHeardBeforeItsStartIsDurable() throws IOException {
+    void inboundPeerIsNotAcceptedBeforeItsBootIsDurable() throws IOException {
         TestHost n1 = startHeld(TestNet.FAST);
         HostIdentity n2 = Samples.identity("n2", 4);
         try (RawPeer peer = RawPeer.dial(n1.address())) {
@@ -61,7 +64,7 @@ class RememberedPeersTest extends LeakChecked {
     }
 
     @Test
-    void nothingIsSentToWhoWasDialledBeforeItsStartIsDurable() throws IOException {
+    void nothingIsSentBeforeThePeersBootIsDurable() throws IOException {
         try (ServerSocket server = RawPeer.listen()) {
             TestHost n1 = startHeld(TestNet.FAST);
             net.name("n2", (InetSocketAddress) server.getLocalSocketAddress());
@@ -72,13 +75,13 @@ class RememberedPeersTest extends LeakChecked {
             decide(0, null);
             n1.awaitEvent("connected n2");
             assertThat(n1.send("n2", Samples.append("n1", 1, Payload.EMPTY))).isTrue();
-            assertThat(n2.read()).isInstanceOf(Frame.Carried.class);
+            assertThat(n2.read()).isInstanceOf(Frame.Data.class);
             n2.close();
         }
     }
 
     @Test
-    void whoIsRefusedIsToldWhyInBothDirectionsAndNothingOfItTaken() throws IOException {
+    void refusedPeerGetsTheReasonInBothDirections() throws IOException {
         Fault reverted = new Fault(Fault.Code.LOG_REVERTED, "boot 4, and boot 5 was seen.");
         Fault disk = new Fault(Fault.Code.STORAGE_FAILED, "it could not be written.");
         TestHost n1 = startHeld(TestNet.FAST);
@@ -142,7 +145,7 @@ class RememberedPeersTest extends LeakChecked {
     }
 
     @Test
-    void whoGoesOnBeforeItIsAnsweredIsCutOff() throws IOException {
+    void peerThatSendsBeforeTheHelloAckIsDisconnected() throws IOException {
         TestHost n1 = startHeld(TestNet.FAST);
         HostIdentity n2 = Samples.identity("n2", 4);
         for (byte[] early :

@@ -53,24 +53,24 @@ import java.util.Random;
 import java.util.UUID;
 
 /** Messages and identities for tests: random ones of every kind, by a seed. */
-final class Samples {
-    static final int KINDS = Message.class.getPermittedSubclasses().length;
+public final class Samples {
+    public static final int KINDS = Message.class.getPermittedSubclasses().length;
 
     private static final List<ProposalReply.Outcome> OUTCOMES =
             List.of(ProposalReply.Outcome.values());
 
     private Samples() {}
 
-    static HostIdentity identity(String node, long boot) {
+    public static HostIdentity identity(String node, long boot) {
         return new HostIdentity(
                 new ClusterId("test"), NodeId.of(node), uuidOf(node), boot, 1000 + boot);
     }
 
-    static UUID uuidOf(String name) {
+    public static UUID uuidOf(String name) {
         return new UUID(name.hashCode() * 0x9e3779b97f4a7c15L, name.hashCode());
     }
 
-    static Envelope append(String from, long index, Payload payload) {
+    public static Envelope append(String from, long index, Payload payload) {
         Entry entry = new Entry(1, index, EntryKind.COMMAND, 1, payload);
         LogPosition previous = index == 1 ? LogPosition.ZERO : new LogPosition(1, index - 1);
         return new Envelope(
@@ -79,16 +79,16 @@ final class Samples {
                 new AppendEntries(1, previous, List.of(entry), 0));
     }
 
-    static Envelope envelope(Random random) {
+    public static Envelope envelope(Random random) {
         return envelope(random, message(random, random.nextInt(KINDS)));
     }
 
-    static Envelope envelope(Random random, Message message) {
+    public static Envelope envelope(Random random, Message message) {
         return new Envelope(number(random), new ReplicaId(NodeId.of("n1"), uuid(random)), message);
     }
 
     /** Any message of the kind, which counts from 0. */
-    static Message message(Random random, int kind) {
+    public static Message message(Random random, int kind) {
         long term = Math.max(1, number(random) & Long.MAX_VALUE);
         long index = number(random) & Long.MAX_VALUE;
         return switch (kind) {

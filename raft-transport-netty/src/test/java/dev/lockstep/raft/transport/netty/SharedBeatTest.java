@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.transport.netty.codec.Frame;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ class SharedBeatTest {
     private boolean passes(String to, NodeId from, List<Frame> frame) {
         Set<Long> beating = new HashSet<>();
         for (Frame each : frame) {
-            if (each instanceof Frame.Carried carried
+            if (each instanceof Frame.Data carried
                     && carried.envelope().message() instanceof Heartbeat) {
                 beating.add(carried.envelope().group());
             }

@@ -111,7 +111,7 @@ class SrvResolverTest {
     }
 
     @Test
-    void aNodeThatMovesIsFoundAtTheNextQuestion() throws IOException {
+    void movedNodeIsFoundByTheNextQuery() throws IOException {
         records.add(new Srv(0, 7001, "n1.db.test"));
         assertThat(resolve("n1").port()).isEqualTo(7001);
         records.set(0, new Srv(0, 7009, "n1.db.test"));

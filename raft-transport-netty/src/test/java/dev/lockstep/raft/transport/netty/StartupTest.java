@@ -9,6 +9,10 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
+import dev.lockstep.raft.transport.netty.address.ExplainingResolver;
+import dev.lockstep.raft.transport.netty.address.ListenAddress;
+import dev.lockstep.raft.transport.netty.address.NameLookup;
+import dev.lockstep.raft.transport.netty.platform.Dependencies;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -99,7 +103,10 @@ class StartupTest {
                                         new NettyTransport(
                                                 NettyOptions.defaults(), null, null, failing)))
                 .hasMessageContaining("DNS lookup (A/AAAA) of 'a.test' failed: try again");
-        assertThat(SrvResolver.explainAbsence(SrvResolver.of("_raft._tcp.test"), SELF.node()))
+        Peers srv =
+                NettyTransport.explaining(
+                        new Peers(PEERS.nodes(), SrvResolver.of("_raft._tcp.test")));
+        assertThat(ExplainingResolver.explainAbsence(srv.resolver(), SELF.node()))
                 .contains("(SRV) of '_raft._tcp.test'", "starter.*");
     }
 

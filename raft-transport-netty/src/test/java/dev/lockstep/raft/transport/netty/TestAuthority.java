@@ -25,7 +25,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** Issues certificates to the nodes of a test, into files as operators have them. */
-final class TestAuthority {
+public final class TestAuthority {
     private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
     private static final AtomicLong SERIAL = new AtomicLong(1);
 
@@ -33,7 +33,7 @@ final class TestAuthority {
     private final KeyPair keys = keys();
     private final Path folder;
 
-    TestAuthority(Path folder, String name) throws Exception {
+    public TestAuthority(Path folder, String name) throws Exception {
         this.folder = Files.createDirectories(folder);
         this.name = new X500Name("CN=" + name);
         X509v3CertificateBuilder own = certificate(this.name, keys, Duration.ofDays(60));
@@ -42,7 +42,7 @@ final class TestAuthority {
     }
 
     /** For that node, with its id as a DNS name. */
-    TlsOptions issue(String node) throws Exception {
+    public TlsOptions issue(String node) throws Exception {
         return issue(node, GeneralName.dNSName, node, Duration.ofDays(30));
     }
 

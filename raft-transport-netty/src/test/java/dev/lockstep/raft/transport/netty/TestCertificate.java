@@ -22,16 +22,17 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A certificate and its keys, for building chains in memory. */
-record TestCertificate(KeyPair keys, X509Certificate certificate) {
-    static TestCertificate root(String name, String algorithm) throws Exception {
+public record TestCertificate(KeyPair keys, X509Certificate certificate) {
+    public static TestCertificate root(String name, String algorithm) throws Exception {
         return create(null, name, algorithm, 100, true);
     }
 
-    TestCertificate intermediate(int days) throws Exception {
+    public TestCertificate intermediate(int days) throws Exception {
         return create(this, "intermediate", "EC", days, true);
     }
 
-    TestCertificate issue(String node, String algorithm, KeyPurposeId... usages) throws Exception {
+    public TestCertificate issue(String node, String algorithm, KeyPurposeId... usages)
+            throws Exception {
         return create(this, node, algorithm, 30, false, usages);
     }
 
@@ -75,23 +76,23 @@ record TestCertificate(KeyPair keys, X509Certificate certificate) {
                                         new JcaContentSignerBuilder(signature).build(signer))));
     }
 
-    String pem() throws Exception {
+    public String pem() throws Exception {
         return block("CERTIFICATE", certificate.getEncoded());
     }
 
-    String keyPem() {
+    public String keyPem() {
         return block("PRIVATE KEY", keys.getPrivate().getEncoded());
     }
 
     /** Returns the key as PKCS#1 or SEC1. */
-    String traditionalKeyPem() {
+    public String traditionalKeyPem() {
         PrivateKey key = keys.getPrivate();
         return block(
                 key.getAlgorithm() + " PRIVATE KEY",
                 PrivateKeyInfo.getInstance(key.getEncoded()).getPrivateKey().getOctets());
     }
 
-    static String block(String label, byte[] der) {
+    public static String block(String label, byte[] der) {
         String body = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
         return "-----BEGIN " + label + "-----\n" + body + "\n-----END " + label + "-----\n";
     }

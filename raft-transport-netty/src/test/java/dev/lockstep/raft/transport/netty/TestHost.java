@@ -15,27 +15,27 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /** A transport and all that its receiver was told. */
-final class TestHost implements Transport.Receiver {
-    final NodeId node;
+public final class TestHost implements Transport.Receiver {
+    public final NodeId node;
     final NettyTransport transport;
-    final List<Envelope> received = new CopyOnWriteArrayList<>();
+    public final List<Envelope> received = new CopyOnWriteArrayList<>();
 
     /** Received, endOfBatch, connected and so on, in order, as text. */
-    final List<String> events = new CopyOnWriteArrayList<>();
+    public final List<String> events = new CopyOnWriteArrayList<>();
 
-    final List<Fault> refusals = new CopyOnWriteArrayList<>();
+    public final List<Fault> refusals = new CopyOnWriteArrayList<>();
     final List<String> threads = new CopyOnWriteArrayList<>();
     volatile Consumer<Envelope> onReceived = envelope -> {};
 
     /** What this host remembers of its peers. */
     volatile PeerBoots memory = PeerBoots.NONE;
 
-    TestHost(NodeId node, NettyTransport transport) {
+    public TestHost(NodeId node, NettyTransport transport) {
         this.node = node;
         this.transport = transport;
     }
 
-    InetSocketAddress address() {
+    public InetSocketAddress address() {
         return transport.boundAddress();
     }
 
@@ -56,7 +56,7 @@ final class TestHost implements Transport.Receiver {
     }
 
     /** Sends and flushes each. */
-    boolean send(String to, Envelope... envelopes) {
+    public boolean send(String to, Envelope... envelopes) {
         return inLoop(
                 () -> {
                     boolean all = true;
@@ -68,16 +68,16 @@ final class TestHost implements Transport.Receiver {
                 });
     }
 
-    void awaitEvent(String event) {
+    public void awaitEvent(String event) {
         await("event '" + event + "' of " + node).until(() -> events.contains(event));
     }
 
-    void awaitEvents(String event, int count) {
+    public void awaitEvents(String event, int count) {
         await(count + " times '" + event + "' of " + node)
                 .until(() -> events.stream().filter(event::equals).count() >= count);
     }
 
-    void awaitReceived(int count) {
+    public void awaitReceived(int count) {
         await(count + " envelopes at " + node).until(() -> received.size() >= count);
     }
 
@@ -85,11 +85,11 @@ final class TestHost implements Transport.Receiver {
         await("a refusal at " + node).until(() -> !refusals.isEmpty());
     }
 
-    NettyCounters counters() {
+    public NettyCounters counters() {
         return transport.counters();
     }
 
-    void close() {
+    public void close() {
         transport.close();
     }
 

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.transport.netty.tls.KeySources;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,7 +21,7 @@ import java.util.function.Consumer;
  * Hosts on loopback, each on a port that the system chose. Their names are {@code n1.test} and so
  * on, and are looked up here, so that no port must be known before somebody listens on it.
  */
-final class TestNet implements AutoCloseable {
+public final class TestNet implements AutoCloseable {
     static final NettyOptions FAST =
             NettyOptions.defaults()
                     .with()
@@ -35,7 +36,7 @@ final class TestNet implements AutoCloseable {
     /** Runs first in each lookup. */
     volatile Consumer<PeerAddress> onLookUp = peer -> {};
 
-    TestNet(String... nodes) {
+    public TestNet(String... nodes) {
         for (String node : nodes) {
             peers.add(new PeerAddress(NodeId.of(node), node + ".test", 1));
         }
@@ -61,7 +62,7 @@ final class TestNet implements AutoCloseable {
     }
 
     /** A host that knows just those. */
-    TestHost startKnowing(String node, String... others) throws IOException {
+    public TestHost startKnowing(String node, String... others) throws IOException {
         return startAt(node, node, others);
     }
 
@@ -74,7 +75,7 @@ final class TestNet implements AutoCloseable {
     /**
      * @param place says that it is there, instead of at the place of its name
      */
-    TestHost startAt(String place, String node, String... others) throws IOException {
+    public TestHost startAt(String place, String node, String... others) throws IOException {
         return startAt(place, node, null, SslProvider.JDK, others);
     }
 
@@ -92,7 +93,7 @@ final class TestNet implements AutoCloseable {
         return host;
     }
 
-    TestHost startUnnamed(HostIdentity identity, Peers known) throws IOException {
+    public TestHost startUnnamed(HostIdentity identity, Peers known) throws IOException {
         return startUnnamed(identity, FAST, null, SslProvider.JDK, known);
     }
 
@@ -122,22 +123,26 @@ final class TestNet implements AutoCloseable {
         return host;
     }
 
+    public static KeySources keySources(TlsOptions options) {
+        return NettyTransport.keySources(options);
+    }
+
     List<PeerAddress> peers() {
         return peers;
     }
 
-    void name(String node, InetSocketAddress address) {
+    public void name(String node, InetSocketAddress address) {
         place(node + ".test", address);
     }
 
     /**
      * @param host as a peer's address has it
      */
-    void place(String host, InetSocketAddress address) {
+    public void place(String host, InetSocketAddress address) {
         names.put(host, address);
     }
 
-    void forget(String node) {
+    public void forget(String node) {
         names.remove(node + ".test");
     }
 

@@ -87,7 +87,7 @@ class TlsClusterTest {
     }
 
     @Test
-    void whoComesWithAnExpiredCertificateIsNamedAndTheTermStays() throws Exception {
+    void expiredCertificateIsReportedWithoutAnElection() throws Exception {
         Member away =
                 members.stream()
                         .filter(member -> member.group().status().role() != Role.LEADER)

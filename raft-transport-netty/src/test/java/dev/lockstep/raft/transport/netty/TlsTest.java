@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -129,7 +130,7 @@ class TlsTest extends LeakChecked {
         // Its own host thinks that it fits, and the others don't.
         TestHost n2 =
                 start("n2", authority.issue("n3").withNaming((certificate, cluster, node) -> true));
-        assertRefused(n1, n2, "its certificate is that of [DNS:n3]");
+        assertRefused(n1, n2, "its certificate names [DNS:n3]");
     }
 
     @Test
@@ -142,7 +143,7 @@ class TlsTest extends LeakChecked {
         for (TestHost host : new TestHost[] {n1, n9}) {
             Fault fault = host.refusals.get(0);
             assertThat(fault.code()).isEqualTo(Fault.Code.PEER_AUTH_FAILED);
-            assertThat(fault.message()).contains("node n9", "isn't in the peer list of n1");
+            assertThat(fault.message()).contains("node n9", "is not in the peer list of n1");
             assertThat(host.events).noneMatch(event -> event.startsWith("connected"));
         }
         TestHost n2 = start("n2", authority.issue("n2"));
@@ -172,8 +173,8 @@ class TlsTest extends LeakChecked {
     void plaintextAndTlsRefuseEachOther() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TestHost n2 = start("n2", null);
-        assertRefused(n1, n2, "doesn't speak TLS", "in plaintext");
-        assertRefused(n2, n1, "takes TLS only", "with TLS");
+        assertRefused(n1, n2, "does not use TLS, but", "in plaintext");
+        assertRefused(n2, n1, "requires TLS", "with TLS");
     }
 
     @Test
@@ -213,7 +214,7 @@ class TlsTest extends LeakChecked {
                 authority.options("n2").privateKey(),
                 options.privateKey(),
                 StandardCopyOption.REPLACE_EXISTING);
-        assertKept(n1, "n1.key can't be used", "isn't that of the certificate");
+        assertKept(n1, "n1.key can't be used", "does not match the certificate");
         Files.writeString(options.privateKey(), key);
         n1.transport.reloadCertificates();
 
@@ -283,7 +284,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void protocolsAndCiphersAreChosenAndWhoHasNoneInCommonIsToldSo() throws Exception {
+    void protocolsAndCiphersAreConfigurableAndAMismatchIsReported() throws Exception {
         String cipher = "TLS_AES_256_GCM_SHA384";
         TestHost n1 = start("n1", authority.issue("n1").withCiphers(cipher));
         TestHost n2 = start("n2", authority.issue("n2"));
@@ -292,7 +293,7 @@ class TlsTest extends LeakChecked {
         TestHost n3 = start("n3", authority.issue("n3").withProtocols("TLSv1.2"));
         n3.awaitEvent("refused n1");
         n1.awaitEvent("refused n3");
-        assertThat(n3.refusals.get(0).message()).contains("came to no TLS connection");
+        assertThat(n3.refusals.get(0).message()).contains("the TLS handshake between");
         assertTalk(n1, n2);
     }
 
@@ -311,7 +312,7 @@ class TlsTest extends LeakChecked {
     void hostsWithoutACipherInCommonRefuseEachOther() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1").withCiphers("TLS_AES_256_GCM_SHA384"));
         TestHost n2 = start("n2", authority.issue("n2").withCiphers("TLS_AES_128_GCM_SHA256"));
-        assertRefused(n1, n2, "came to no TLS connection", "protocols and ciphers");
+        assertRefused(n1, n2, "the TLS handshake between", "protocols and ciphers");
     }
 
     @Test
@@ -364,7 +365,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void whoShowsNoCertificateIsRefused() throws Exception {
+    void peerWithoutACertificateIsRefused() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         try (RawPeer unknown = dial(n1, null)) {
             unknown.send(HandshakeFrames.magic(), RawPeer.hello(Samples.identity("n2", 1), "n1"));
@@ -377,7 +378,7 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    void whatIsRefusedInPlaintextIsRefusedInsideOfTlsToo() throws Exception {
+    void protocolChecksAlsoApplyOverTls() throws Exception {
         NettyOptions brief = TestNet.FAST.with().handshakeTimeout(Duration.ofSeconds(1)).build();
         TestHost n1 = net.start(Samples.identity("n1", 1), brief, authority.issue("n1"), provider);
         TestHost n2 = start("n2", authority.issue("n2"));

@@ -28,11 +28,11 @@ class WireFramesTest {
     }
 
     @Test
-    void whatIsNoEnvelopeIsRefused() {
+    void frameWithoutAnEnvelopeIsRejected() {
         assertThatThrownBy(() -> frames.decode(new byte[] {1, 2, 3}, N1.node()))
                 .isInstanceOf(IOException.class);
         assertThatThrownBy(() -> frames.decode(new byte[0], N1.node()))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("no envelope");
+                .hasMessageContaining("expected one envelope");
     }
 }

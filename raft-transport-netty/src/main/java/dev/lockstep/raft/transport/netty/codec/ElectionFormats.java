@@ -1,0 +1,83 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import static dev.lockstep.raft.transport.netty.codec.AppendEntriesFormat.position;
+
+import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.RequestPreVote;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.message.VoteReply;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.transport.netty.wire.Wire;
+
+/** Maps the election and leadership transfer messages to the generated classes. */
+final class ElectionFormats {
+
+    private ElectionFormats() {}
+
+    static void addTo(MessageFormats formats) {
+        formats.generated(
+                Wire.Envelope.REQUEST_PRE_VOTE_FIELD_NUMBER,
+                RequestPreVote.class,
+                Wire.RequestPreVote.getDefaultInstance(),
+                m ->
+                        Wire.RequestPreVote.newBuilder()
+                                .setTerm(m.term())
+                                .setLastTerm(m.last().term())
+                                .setLastIndex(m.last().index())
+                                .build(),
+                w -> new RequestPreVote(w.getTerm(), position(w.getLastTerm(), w.getLastIndex())));
+        formats.generated(
+                Wire.Envelope.PRE_VOTE_REPLY_FIELD_NUMBER,
+                PreVoteReply.class,
+                Wire.PreVoteReply.getDefaultInstance(),
+                m ->
+                        Wire.PreVoteReply.newBuilder()
+                                .setTerm(m.term())
+                                .setGranted(m.granted())
+                                .setLeader(m.leader() == null ? "" : m.leader().value())
+                                .setLeaderHasQuorum(m.leaderHasQuorum())
+                                .build(),
+                w ->
+                        new PreVoteReply(
+                                w.getTerm(),
+                                w.getGranted(),
+                                w.getLeader().isEmpty() ? null : NodeId.of(w.getLeader()),
+                                w.getLeaderHasQuorum()));
+        formats.generated(
+                Wire.Envelope.REQUEST_VOTE_FIELD_NUMBER,
+                RequestVote.class,
+                Wire.RequestVote.getDefaultInstance(),
+                m ->
+                        Wire.RequestVote.newBuilder()
+                                .setTerm(m.term())
+                                .setLastTerm(m.last().term())
+                                .setLastIndex(m.last().index())
+                                .setTransfer(m.transfer())
+                                .build(),
+                w ->
+                        new RequestVote(
+                                w.getTerm(),
+                                position(w.getLastTerm(), w.getLastIndex()),
+                                w.getTransfer()));
+        formats.generated(
+                Wire.Envelope.VOTE_REPLY_FIELD_NUMBER,
+                VoteReply.class,
+                Wire.VoteReply.getDefaultInstance(),
+                m -> Wire.VoteReply.newBuilder().setTerm(m.term()).setGranted(m.granted()).build(),
+                w -> new VoteReply(w.getTerm(), w.getGranted()));
+        formats.generated(
+                Wire.Envelope.TIMEOUT_NOW_FIELD_NUMBER,
+                TimeoutNow.class,
+                Wire.TimeoutNow.getDefaultInstance(),
+                m -> Wire.TimeoutNow.newBuilder().setTerm(m.term()).build(),
+                w -> new TimeoutNow(w.getTerm()));
+        formats.generated(
+                Wire.Envelope.RESIGNATION_FIELD_NUMBER,
+                Resignation.class,
+                Wire.Resignation.getDefaultInstance(),
+                m -> Wire.Resignation.newBuilder().setTerm(m.term()).build(),
+                w -> new Resignation(w.getTerm()));
+    }
+}

@@ -1,0 +1,56 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.HostIdentity;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A decoded item of a frame, as defined in {@code lockstep.proto}. */
+public sealed interface Frame {
+    /**
+     * The dialling side's first frame.
+     *
+     * @param address its advertised address, or null if it has none
+     */
+    record Hello(
+            int minVersion,
+            int maxVersion,
+            HostIdentity host,
+            NodeId target,
+            long challenge,
+            int keepaliveMillis,
+            @Nullable PeerAddress address)
+            implements Frame {
+        public Hello {
+            if (address != null && !address.node().equals(host.node())) {
+                throw new IllegalArgumentException(
+                        host.node() + " advertised the address of another node: " + address);
+            }
+        }
+    }
+
+    /**
+     * The response to an accepted Hello.
+     *
+     * @param others the addresses of the sender's other connected peers
+     */
+    record HelloAck(int version, HostIdentity host, long challenge, List<PeerAddress> others)
+            implements Frame {}
+
+    /** A refused handshake. The codec truncates and sanitizes its text for logging. */
+    record Refusal(Fault fault) implements Frame {}
+
+    record Data(Envelope envelope) implements Frame {}
+
+    /** Well-formed content that this version does not understand. */
+    record Unknown(String what) implements Frame {}
+
+    /** The keepalive frames, which have no content. */
+    enum Signal implements Frame {
+        PING,
+        PONG
+    }
+}

@@ -1,0 +1,95 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import com.google.protobuf.AbstractParser;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.ExtensionRegistryLite;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Payload;
+import java.io.IOException;
+import java.util.function.Function;
+
+/** The format of an infrequent message, which is converted to and from a generated class. */
+final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
+    private final Function<M, ? extends MessageLite> toWire;
+    private final Decoder<M> decoder;
+
+    /** Implements {@link MessageFormat#read}. */
+    interface Decoder<M> {
+        M read(CodedInputStream in, byte[] frame) throws IOException;
+    }
+
+    GeneratedFormat(
+            MessageLite prototype, Function<M, ? extends MessageLite> toWire, Decoder<M> decoder) {
+        this.toWire = toWire;
+        this.decoder = decoder;
+        // Load the builder while the transport starts, and not on an event loop during an election.
+        var unused = prototype.newBuilderForType().build().toByteArray();
+    }
+
+    /** Uses the generated class in both directions. */
+    static <M extends Message, W extends com.google.protobuf.Message> GeneratedFormat<M> of(
+            W prototype, Function<M, W> toWire, Function<W, M> fromWire) {
+        // Retained unknown fields could take many times the memory of their frame.
+        Parser<W> parser = DiscardUnknownFieldsParser.wrap(new WholeMessageParser<>(prototype));
+        return new GeneratedFormat<>(
+                prototype, toWire, (in, frame) -> fromWire.apply(parser.parsePartialFrom(in)));
+    }
+
+    /**
+     * Only encodes with the generated class, for a message that its parser would treat differently
+     * from released hosts.
+     */
+    static <M extends Message> GeneratedFormat<M> withReader(
+            MessageLite prototype,
+            Function<M, MessageLite> toWire,
+            FieldReader fields,
+            MessageFormat.Reader<M> reader) {
+        return new GeneratedFormat<>(
+                prototype,
+                toWire,
+                (in, frame) -> {
+                    fields.read(in, frame);
+                    return reader.read(fields);
+                });
+    }
+
+    @Override
+    public void write(M message, FieldSink out) {
+        out.raw(Payload.wrap(toWire.apply(message).toByteArray()));
+    }
+
+    @Override
+    public M read(CodedInputStream in, byte[] frame) throws IOException {
+        return decoder.read(in, frame);
+    }
+
+    /**
+     * Continues after a stray end-group tag, as {@link FieldReader} does. A builder stops there.
+     */
+    private static final class WholeMessageParser<W extends MessageLite> extends AbstractParser<W> {
+        private final W prototype;
+
+        WholeMessageParser(W prototype) {
+            this.prototype = prototype;
+        }
+
+        @Override
+        @SuppressWarnings("unchecked") // a builder builds the type of its prototype
+        public W parsePartialFrom(CodedInputStream in, ExtensionRegistryLite extensions)
+                throws InvalidProtocolBufferException {
+            MessageLite.Builder builder = prototype.newBuilderForType();
+            try {
+                while (!in.isAtEnd()) {
+                    builder.mergeFrom(in, extensions);
+                }
+            } catch (IOException e) {
+                throw new InvalidProtocolBufferException(e);
+            }
+            return (W) builder.build();
+        }
+    }
+}

@@ -1,0 +1,230 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
+import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
+
+import dev.lockstep.raft.message.AppendAccepted;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.EntryCopy;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestReadIndex;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.transport.netty.wire.Wire;
+
+/**
+ * The messages that carry payloads, or are sent for every batch of writes, batch of reads or
+ * heartbeat. Hand-written code saves time and allocation here; {@code benchmarks/codec} measures
+ * how much. Use {@link GeneratedFormat} for any other message.
+ */
+final class HandWrittenFormats {
+    private static final ProposalReply.Outcome[] OUTCOMES = {
+        null, // codes start at 1
+        ProposalReply.Outcome.DONE,
+        ProposalReply.Outcome.NOT_LEADER,
+        ProposalReply.Outcome.OVERLOADED,
+        ProposalReply.Outcome.NOT_DONE,
+        ProposalReply.Outcome.UNKNOWN,
+        ProposalReply.Outcome.DISK_FULL
+    };
+
+    private HandWrittenFormats() {}
+
+    static void addTo(MessageFormats formats) {
+        formats.add(
+                Wire.Envelope.APPEND_ENTRIES_FIELD_NUMBER,
+                AppendEntries.class,
+                new AppendEntriesFormat());
+        addControl(formats);
+        addPayloads(formats);
+    }
+
+    private static void addControl(MessageFormats formats) {
+        formats.flat(
+                Wire.Envelope.APPEND_ACCEPTED_FIELD_NUMBER,
+                AppendAccepted.class,
+                varints(3),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.varint(2, m.match());
+                    out.varint(3, m.stalledMillis());
+                },
+                in -> new AppendAccepted(in.number(1), in.number(2), in.number(3)));
+        formats.flat(
+                Wire.Envelope.HEARTBEAT_FIELD_NUMBER,
+                Heartbeat.class,
+                varints(4),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.varint(2, m.commit());
+                    out.varint(3, m.round());
+                    out.bool(4, m.cutOff());
+                },
+                in -> new Heartbeat(in.number(1), in.number(2), in.number(3), in.flag(4)));
+        formats.flat(
+                Wire.Envelope.HEARTBEAT_REPLY_FIELD_NUMBER,
+                HeartbeatReply.class,
+                varints(5),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.varint(2, m.round());
+                    out.varint(3, m.promiseNanos());
+                    out.varint(4, m.stalledMillis());
+                    out.varint(5, m.priority());
+                },
+                in ->
+                        new HeartbeatReply(
+                                in.number(1),
+                                in.number(2),
+                                in.number(3),
+                                in.number(4),
+                                (int) in.number(5)));
+        formats.flat(
+                Wire.Envelope.REQUEST_READ_INDEX_FIELD_NUMBER,
+                RequestReadIndex.class,
+                new FieldReader(WIRETYPE_VARINT, WIRETYPE_FIXED64, WIRETYPE_VARINT),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.fixed64(2, m.id());
+                    out.bool(3, m.byLease());
+                },
+                in -> new RequestReadIndex(in.number(1), in.number(2), in.flag(3)));
+        formats.flat(
+                Wire.Envelope.READ_INDEX_REPLY_FIELD_NUMBER,
+                ReadIndexReply.class,
+                new FieldReader(
+                        WIRETYPE_VARINT, WIRETYPE_FIXED64, WIRETYPE_VARINT, WIRETYPE_VARINT),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.fixed64(2, m.id());
+                    out.bool(3, m.granted());
+                    out.varint(4, m.index());
+                },
+                in -> new ReadIndexReply(in.number(1), in.number(2), in.flag(3), in.number(4)));
+    }
+
+    private static void addPayloads(MessageFormats formats) {
+        formats.flat(
+                Wire.Envelope.FORWARD_PROPOSAL_FIELD_NUMBER,
+                ForwardProposal.class,
+                new FieldReader(
+                        WIRETYPE_VARINT,
+                        WIRETYPE_FIXED64,
+                        WIRETYPE_LENGTH_DELIMITED,
+                        WIRETYPE_VARINT),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.fixed64(2, m.id());
+                    out.payload(3, m.payload());
+                    out.varint(4, m.kind() == EntryKind.COMMAND ? 0 : m.kind().code());
+                },
+                in ->
+                        new ForwardProposal(
+                                in.number(1),
+                                in.number(2),
+                                forwardedKind(in.number(4)),
+                                in.payload()));
+        formats.flat(
+                Wire.Envelope.PROPOSAL_REPLY_FIELD_NUMBER,
+                ProposalReply.class,
+                new FieldReader(
+                        WIRETYPE_VARINT,
+                        WIRETYPE_FIXED64,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_LENGTH_DELIMITED,
+                        WIRETYPE_VARINT),
+                (m, out) -> {
+                    out.varint(1, m.term());
+                    out.fixed64(2, m.id());
+                    out.varint(3, code(m.outcome()));
+                    out.payload(4, m.result());
+                    out.varint(5, m.index());
+                },
+                in ->
+                        new ProposalReply(
+                                in.number(1),
+                                in.number(2),
+                                outcome(in.number(3)),
+                                in.number(5),
+                                in.payload()));
+        formats.flat(
+                Wire.Envelope.ENTRY_COPY_FIELD_NUMBER,
+                EntryCopy.class,
+                new FieldReader(
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_LENGTH_DELIMITED),
+                (m, out) -> AppendEntriesFormat.writeEntry(m.entry(), out),
+                in ->
+                        new EntryCopy(
+                                new Entry(
+                                        in.number(1),
+                                        in.number(2),
+                                        AppendEntriesFormat.kind(in.number(3)),
+                                        in.number(4),
+                                        in.payload())));
+        formats.flat(
+                Wire.Envelope.SNAPSHOT_CHUNK_FIELD_NUMBER,
+                SnapshotChunk.class,
+                new FieldReader(
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_LENGTH_DELIMITED),
+                (m, out) -> {
+                    SnapshotId id = m.id();
+                    if (id != null) {
+                        out.varint(1, id.position().term());
+                        out.varint(2, id.position().index());
+                        out.varint(3, id.bytes());
+                        out.varint(4, Integer.toUnsignedLong(id.checksum()));
+                    }
+                    out.varint(5, m.offset());
+                    out.payload(6, m.bytes());
+                },
+                in ->
+                        new SnapshotChunk(
+                                CatchUpFormats.snapshotId(
+                                        in.number(1), in.number(2), in.number(3), in.number(4)),
+                                in.number(5),
+                                in.payload()));
+    }
+
+    private static FieldReader varints(int count) {
+        return new FieldReader(new int[count]); // WIRETYPE_VARINT is 0
+    }
+
+    /** The most common kind, COMMAND, is omitted on the wire. */
+    private static EntryKind forwardedKind(long code) throws UnknownContentException {
+        return code == 0 ? EntryKind.COMMAND : AppendEntriesFormat.kind(code);
+    }
+
+    private static int code(ProposalReply.Outcome outcome) {
+        return switch (outcome) {
+            case DONE -> 1;
+            case NOT_LEADER -> 2;
+            case OVERLOADED -> 3;
+            case NOT_DONE -> 4;
+            case UNKNOWN -> 5;
+            case DISK_FULL -> 6;
+        };
+    }
+
+    private static ProposalReply.Outcome outcome(long code) throws UnknownContentException {
+        if (code < 1 || code >= OUTCOMES.length) {
+            throw new UnknownContentException("a proposal reply with unknown outcome " + code);
+        }
+        return OUTCOMES[(int) code];
+    }
+}

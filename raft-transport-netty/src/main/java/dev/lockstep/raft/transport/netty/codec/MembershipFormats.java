@@ -1,0 +1,121 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
+import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
+import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
+
+import com.google.protobuf.ByteString;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.MembershipChange.Action;
+import dev.lockstep.raft.model.MembershipChange.Step;
+import dev.lockstep.raft.model.MembershipFormat;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.transport.netty.wire.Wire;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/** Maps the bootstrap and membership change messages to the generated classes. */
+final class MembershipFormats {
+
+    private MembershipFormats() {}
+
+    static void addTo(MessageFormats formats) {
+        formats.add(
+                Wire.Envelope.FOUNDING_STATE_FIELD_NUMBER,
+                FoundingState.class,
+                new GeneratedFormat<>(
+                        Wire.FoundingState.getDefaultInstance(),
+                        MembershipFormats::toWire,
+                        (in, frame) -> fromWire(Wire.FoundingState.parseFrom(in))));
+        // An action that is not UTF-8 is unknown; the generated parser would call it malformed.
+        formats.add(
+                Wire.Envelope.REQUEST_CHANGE_FIELD_NUMBER,
+                RequestChange.class,
+                GeneratedFormat.withReader(
+                        Wire.RequestChange.getDefaultInstance(),
+                        m ->
+                                Wire.RequestChange.newBuilder()
+                                        .setId(m.id())
+                                        .setExpected(m.change().expected() + 1)
+                                        .setSteps(steps(m.change()))
+                                        .build(),
+                        new FieldReader(
+                                WIRETYPE_FIXED64, WIRETYPE_VARINT, WIRETYPE_LENGTH_DELIMITED),
+                        in ->
+                                new RequestChange(
+                                        in.number(1),
+                                        new MembershipChange(
+                                                steps(in.payload()), in.number(2) - 1))));
+    }
+
+    static ByteString encode(Membership membership) {
+        return ByteString.copyFrom(MembershipFormat.encode(membership).asByteBuffer());
+    }
+
+    static Membership decode(ByteString membership) {
+        return MembershipFormat.decode(Payload.wrap(membership.toByteArray()));
+    }
+
+    private static Wire.FoundingState toWire(FoundingState message) {
+        var wire = Wire.FoundingState.newBuilder().setAnswer(message.answer());
+        message.initialNodes().forEach(node -> wire.addInitialNodes(node.value()));
+        Founding founding = message.founding();
+        if (founding != null) {
+            wire.setFounding(
+                    Wire.Founding.newBuilder()
+                            .setUuidHigh(founding.uuid().getMostSignificantBits())
+                            .setUuidLow(founding.uuid().getLeastSignificantBits())
+                            .setInitial(encode(founding.initial()))
+                            .setComplete(founding.complete()));
+        }
+        return wire.build();
+    }
+
+    private static FoundingState fromWire(Wire.FoundingState wire) {
+        return new FoundingState(
+                wire.getInitialNodesList().stream().map(NodeId::of).toList(),
+                wire.hasFounding() ? fromWire(wire.getFounding()) : null,
+                wire.getAnswer());
+    }
+
+    private static Founding fromWire(Wire.Founding wire) {
+        return new Founding(
+                new UUID(wire.getUuidHigh(), wire.getUuidLow()),
+                decode(wire.getInitial()),
+                wire.getComplete());
+    }
+
+    private static String steps(MembershipChange change) {
+        return change.steps().stream()
+                .map(step -> step.action().name() + " " + step.node())
+                .collect(Collectors.joining(","));
+    }
+
+    private static List<Step> steps(Payload text) throws UnknownContentException {
+        List<Step> steps = new ArrayList<>();
+        for (String step : text.asString().split(",", -1)) {
+            int space = step.indexOf(' ');
+            steps.add(
+                    new Step(
+                            action(step.substring(0, Math.max(0, space))),
+                            NodeId.of(step.substring(space + 1))));
+        }
+        return steps;
+    }
+
+    private static Action action(String name) throws UnknownContentException {
+        for (Action action : Action.values()) {
+            if (action.name().equals(name)) {
+                return action;
+            }
+        }
+        throw new UnknownContentException("a membership change with unknown action " + name);
+    }
+}

@@ -1,0 +1,65 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.transport.netty.wire.Wire;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The registry of message formats, by class and by field number in an envelope. Not thread-safe,
+ * because formats keep scratch state. The first instance loads the generated classes of all
+ * messages, so create it off the event loop.
+ */
+public final class MessageFormats {
+    private static final int HIGHEST_FIELD = Wire.Envelope.COUNT_COPIES_FIELD_NUMBER;
+
+    private final Map<Class<?>, Numbered<?>> byClass = new HashMap<>();
+    private final @Nullable MessageFormat<?>[] byField = new MessageFormat<?>[HIGHEST_FIELD + 1];
+
+    /** A format and its field number in an envelope. */
+    record Numbered<M extends Message>(int field, MessageFormat<M> format) {}
+
+    public MessageFormats() {
+        HandWrittenFormats.addTo(this);
+        ElectionFormats.addTo(this);
+        CatchUpFormats.addTo(this);
+        MembershipFormats.addTo(this);
+        QuiescenceFormats.addTo(this);
+        StateFormats.addTo(this);
+    }
+
+    @SuppressWarnings("unchecked") // add() puts nothing else under the message's class
+    Numbered<Message> of(Message message) {
+        Numbered<?> found = byClass.get(message.getClass());
+        if (found == null) {
+            throw new IllegalStateException(message.getClass() + " has no wire format");
+        }
+        return (Numbered<Message>) found;
+    }
+
+    /** Returns null if this version has no message with that field number. */
+    @Nullable MessageFormat<?> of(int field) {
+        return field <= HIGHEST_FIELD ? byField[field] : null;
+    }
+
+    <M extends Message> void flat(
+            int field,
+            Class<M> type,
+            FieldReader fields,
+            MessageFormat.Writer<M> writer,
+            MessageFormat.Reader<M> reader) {
+        add(field, type, new MessageFormat.Flat<>(fields, writer, reader));
+    }
+
+    <M extends Message, W extends com.google.protobuf.Message> void generated(
+            int field, Class<M> type, W prototype, Function<M, W> toWire, Function<W, M> fromWire) {
+        add(field, type, GeneratedFormat.of(prototype, toWire, fromWire));
+    }
+
+    <M extends Message> void add(int field, Class<M> type, MessageFormat<M> format) {
+        byClass.put(type, new Numbered<>(field, format));
+        byField[field] = format;
+    }
+}

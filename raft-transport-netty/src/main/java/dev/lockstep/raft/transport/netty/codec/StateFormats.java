@@ -1,0 +1,93 @@
+package dev.lockstep.raft.transport.netty.codec;
+
+import static com.google.protobuf.WireFormat.WIRETYPE_FIXED64;
+import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
+
+import dev.lockstep.raft.message.CountCopies;
+import dev.lockstep.raft.message.StateReport;
+import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.transport.netty.wire.Wire;
+
+/** Maps the messages that inspect the state of replicas to the generated classes. */
+final class StateFormats {
+
+    private StateFormats() {}
+
+    static void addTo(MessageFormats formats) {
+        formats.generated(
+                Wire.Envelope.COUNT_COPIES_FIELD_NUMBER,
+                CountCopies.class,
+                Wire.CountCopies.getDefaultInstance(),
+                m -> Wire.CountCopies.newBuilder().setId(m.id()).setIndex(m.index()).build(),
+                w -> new CountCopies(w.getId(), w.getIndex()));
+        formats.generated(
+                Wire.Envelope.STATE_REPORT_FIELD_NUMBER,
+                StateReport.class,
+                Wire.StateReport.getDefaultInstance(),
+                m ->
+                        Wire.StateReport.newBuilder()
+                                .setTerm(m.term())
+                                .setIndex(m.hash().index())
+                                .setLog(m.hash().log())
+                                .setSessions(m.hash().sessions())
+                                .setOffered(m.hash().offered())
+                                .setMachine(m.hash().machine())
+                                .build(),
+                w ->
+                        new StateReport(
+                                w.getTerm(),
+                                new StateHash(
+                                        w.getIndex(),
+                                        w.getLog(),
+                                        w.getSessions(),
+                                        w.getOffered(),
+                                        w.getMachine())));
+        // The generated parser truncates an enum to 32 bits, which can make an unknown part known.
+        formats.add(
+                Wire.Envelope.STATE_VERDICT_FIELD_NUMBER,
+                StateVerdict.class,
+                GeneratedFormat.withReader(
+                        Wire.StateVerdict.getDefaultInstance(),
+                        m ->
+                                Wire.StateVerdict.newBuilder()
+                                        .setTerm(m.term())
+                                        .setIndex(m.agreed().index())
+                                        .setLog(m.agreed().log())
+                                        .setSessions(m.agreed().sessions())
+                                        .setOffered(m.agreed().offered())
+                                        .setMachine(m.agreed().machine())
+                                        .setPartValue(code(m.part()))
+                                        .build(),
+                        new FieldReader(
+                                WIRETYPE_VARINT,
+                                WIRETYPE_VARINT,
+                                WIRETYPE_FIXED64,
+                                WIRETYPE_FIXED64,
+                                WIRETYPE_VARINT,
+                                WIRETYPE_FIXED64,
+                                WIRETYPE_VARINT),
+                        in -> new StateVerdict(in.number(1), part(in.number(7)), hash(in))));
+    }
+
+    private static StateHash hash(FieldReader in) {
+        return new StateHash(in.number(2), in.number(3), in.number(4), in.flag(5), in.number(6));
+    }
+
+    private static int code(StateHash.Part part) {
+        return switch (part) {
+            case LOG -> Wire.StateVerdict.Part.LOG_VALUE;
+            case SESSIONS -> Wire.StateVerdict.Part.SESSIONS_VALUE;
+            case MACHINE -> Wire.StateVerdict.Part.MACHINE_VALUE;
+        };
+    }
+
+    private static StateHash.Part part(long code) throws UnknownContentException {
+        for (StateHash.Part part : StateHash.Part.values()) {
+            if (code(part) == code) {
+                return part;
+            }
+        }
+        throw new UnknownContentException("a state verdict on unknown part " + code);
+    }
+}

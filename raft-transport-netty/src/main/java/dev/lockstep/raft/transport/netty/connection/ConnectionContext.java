@@ -1,0 +1,145 @@
+package dev.lockstep.raft.transport.netty.connection;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.PeerBoots;
+import dev.lockstep.raft.spi.Transport;
+import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.address.ListenAddress;
+import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
+import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
+import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import dev.lockstep.raft.transport.netty.tls.TlsManager;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
+import io.netty.handler.ssl.SslHandler;
+import java.net.InetSocketAddress;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+
+/** The state that all connections of one host share. Confined to the event loop. */
+final class ConnectionContext {
+    final HostIdentity self;
+
+    /** The address that this host advertises; null until the resolver supplies it. */
+    @Nullable PeerAddress address;
+
+    /** Null until this host listens. */
+    @Nullable InetSocketAddress bound;
+
+    private boolean warnedOfLoopback;
+
+    final NettyOptions options;
+    final Transport.Receiver receiver;
+    final EventLoop loop;
+    final HandshakeValidator handshake;
+    final PeerBoots peerBoots;
+
+    /** Null in plaintext. */
+    final @Nullable TlsManager tls;
+
+    final NodeIdClaims claims = new NodeIdClaims();
+    final RefusalReporter refusals;
+
+    /** Throttles warnings about malformed and oversized frames from peers. */
+    final LogThrottle protocolErrors = new LogThrottle();
+
+    final TransportCounters counters;
+    final FrameDecoder decoder;
+
+    /** Once set, the transport dials, accepts and reports no more connections. */
+    boolean closed;
+
+    /** Inbound connections that are still in their handshake, oldest first. */
+    final Map<InboundConnection, ChannelHandlerContext> pendingHandshakes = new LinkedHashMap<>();
+
+    /** Runs the CPU-intensive steps of TLS handshakes. */
+    private final Executor tlsWork;
+
+    ConnectionContext(
+            HostIdentity self,
+            @Nullable PeerAddress address,
+            Set<NodeId> nodes,
+            NettyOptions options,
+            Transport.Receiver receiver,
+            EventLoop loop,
+            @Nullable TlsManager tls,
+            Executor tlsWork,
+            TransportCounters counters) {
+        this.self = self;
+        this.address = address;
+        this.tls = tls;
+        this.tlsWork = tlsWork;
+        this.options = options;
+        this.receiver = receiver;
+        this.peerBoots = receiver.peerBoots();
+        this.loop = loop;
+        this.counters = counters;
+        this.handshake = new HandshakeValidator(self, nodes, options.listedPeersOnly());
+        this.refusals = new RefusalReporter(self.node(), receiver);
+        this.decoder = new FrameDecoder(new MessageFormats());
+    }
+
+    /** Warns, once, if this host listens on loopback while a peer is elsewhere. */
+    void warnIfUnreachableFrom(InetSocketAddress peer) {
+        String warning =
+                bound == null || warnedOfLoopback
+                        ? null
+                        : ListenAddress.loopbackWarning(bound, peer);
+        if (warning != null) {
+            warnedOfLoopback = true;
+            TransportLog.LOG.warn("{}: {}", self.node(), warning);
+        }
+    }
+
+    /** Runs the task on the event loop, inline if possible. Drops it if the loop has stopped. */
+    void onLoop(Runnable task) {
+        if (loop.inEventLoop()) {
+            task.run();
+            return;
+        }
+        try {
+            loop.execute(task);
+        } catch (RejectedExecutionException e) {
+            TransportLog.LOG.trace(
+                    "{}: dropped a task because the transport is closed", self.node(), e);
+        }
+    }
+
+    /** Adds mismatch detection and, if enabled, TLS to a new channel's pipeline. */
+    void secure(Channel channel, boolean dials) {
+        if (!dials) {
+            channel.pipeline().addLast(new TlsMismatchDetector(this));
+        }
+        if (tls != null) {
+            SslHandler handler = tls.handler(channel, dials, workFor(channel));
+            if (channel.alloc() instanceof BoundedAllocator) {
+                // By default it keeps the bytes of 16 reads, in a buffer that grows to megabytes.
+                handler.setDiscardAfterReads(1);
+            }
+            channel.pipeline().addLast(handler);
+        }
+    }
+
+    /**
+     * Skips the tasks of closed connections. Open connections have a bounded number of tasks, but
+     * short-lived ones could build a backlog that delays real peers.
+     */
+    private Executor workFor(Channel channel) {
+        return task ->
+                tlsWork.execute(
+                        () -> {
+                            if (channel.isOpen()) {
+                                task.run();
+                            }
+                        });
+    }
+}

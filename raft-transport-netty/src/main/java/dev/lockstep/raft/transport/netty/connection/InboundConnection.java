@@ -1,0 +1,275 @@
+package dev.lockstep.raft.transport.netty.connection;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import io.netty.channel.ChannelHandlerContext;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection that a peer dialled. It receives the peer's messages, and sends only handshake
+ * responses and pongs.
+ */
+final class InboundConnection extends PeerConnection {
+    /**
+     * Limits concurrent handshakes, so that idle connections can neither exhaust file descriptors
+     * nor lock peers out. At the limit, the address with the most pending handshakes loses its
+     * oldest one.
+     */
+    private static final int MAX_PENDING_HANDSHAKES = 256;
+
+    /** The number of its own keepalive intervals after which a silent peer is presumed dead. */
+    private static final int IDLE_INTERVALS = 5;
+
+    /** The largest interval that {@link NettyOptions} allows. */
+    private static final long MAX_INTERVAL_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    private static final byte[] PONG = HandshakeFrames.encode(Frame.Signal.PONG);
+
+    private final PeerLinks links;
+    private String from = "";
+    private @Nullable NodeId peer;
+    private boolean helloReceived;
+    private boolean handshaking;
+    private boolean received;
+    private boolean droppedBefore;
+    private boolean wasIdle;
+    private long lastReadNanos;
+    private long idleTimeoutNanos;
+
+    /** The next idle check; null until the handshake succeeds. */
+    private @Nullable Future<?> idleCheck;
+
+    /**
+     * @param links notified of each peer that completes the handshake, so that it can be dialled
+     *     back
+     */
+    InboundConnection(ConnectionContext host, PeerLinks links) {
+        super(host, HandshakeFrames.magic());
+        this.links = links;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext ctx) {
+        if (host.closed) {
+            host.counters.connectionsRefused.increment();
+            disconnect(ctx);
+            return;
+        }
+        if (host.pendingHandshakes.size() >= MAX_PENDING_HANDSHAKES) {
+            Map.Entry<InboundConnection, ChannelHandlerContext> excess = evictionCandidate();
+            host.counters.connectionsRefused.increment();
+            excess.getKey().disconnect(excess.getValue());
+            excess.getKey().finishHandshake();
+        }
+        from = remote(ctx.channel());
+        host.pendingHandshakes.put(this, ctx);
+        handshaking = true;
+        expectHandshake(ctx);
+    }
+
+    private Map.Entry<InboundConnection, ChannelHandlerContext> evictionCandidate() {
+        Map<String, Integer> counts = new HashMap<>();
+        host.pendingHandshakes.keySet().forEach(each -> counts.merge(each.from, 1, Integer::sum));
+        Integer most = Collections.max(counts.values());
+        return host.pendingHandshakes.entrySet().stream()
+                .filter(each -> most.equals(counts.get(each.getKey().from)))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Override
+    boolean handle(ChannelHandlerContext ctx, Frame frame) {
+        if (frame
+                instanceof
+                Frame.Data carried) { // the decoder rejects envelopes before the handshake
+            host.counters.framesReceived.increment();
+            received = true;
+            host.receiver.received(carried.envelope());
+            return true;
+        }
+        if (peer == null) {
+            if (frame instanceof Frame.Hello hello && !helloReceived) {
+                helloReceived = true;
+                onHello(ctx, hello);
+                return true;
+            }
+            return false;
+        }
+        if (frame == Frame.Signal.PING) {
+            if (!ctx.channel().isWritable()) {
+                return false; // the peer sends pings but does not read the pongs
+            }
+            write(ctx, PONG);
+            host.refusals.forget(refusalKey(peer)); // the peer accepted the HelloAck
+            return true;
+        }
+        if (frame instanceof Frame.Unknown unknown) {
+            dropped(unknown);
+            return true;
+        }
+        if (frame instanceof Frame.Refusal refusal) {
+            refusedBy(ctx, peer, refusal.fault());
+            return true;
+        }
+        return false;
+    }
+
+    private void onHello(ChannelHandlerContext ctx, Frame.Hello hello) {
+        Fault fault = verifyCertificate(ctx, hello.host());
+        if (fault == null && hello.host().equals(host.self)) {
+            PeerLink link = links.to(hello.target());
+            if (link != null && link.dismissSelfDial()) {
+                finishHandshake();
+                disconnect(ctx);
+                return;
+            }
+        }
+        if (fault == null) {
+            fault = host.handshake.faultOf(hello, remote(ctx.channel()));
+        }
+        if (fault != null) {
+            finishHandshake();
+            refuse(ctx, null, hello.host().node(), fault);
+            return;
+        }
+        verifyBoot(ctx, hello.host(), conflict -> onBootVerified(ctx, hello, conflict));
+    }
+
+    private void onBootVerified(
+            ChannelHandlerContext ctx, Frame.Hello hello, @Nullable Fault conflict) {
+        finishHandshake();
+        NodeId node = hello.host().node();
+        Fault fault = conflict;
+        if (fault == null) {
+            fault = host.claims.claimInbound(hello.host(), ctx.channel(), remote(ctx.channel()));
+        }
+        if (fault != null) {
+            refuse(ctx, node, node, fault);
+            return;
+        }
+        peer = node;
+        raiseLimit(host.options.maxFrameBytes());
+        int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
+        write(
+                ctx,
+                HandshakeFrames.encode(
+                        new Frame.HelloAck(
+                                version, host.self, hello.challenge(), links.addresses(node))));
+        ctx.flush();
+        idleTimeoutNanos =
+                TimeUnit.MILLISECONDS.toNanos(
+                                Math.min(MAX_INTERVAL_MILLIS, Math.max(0, hello.keepaliveMillis())))
+                        * IDLE_INTERVALS;
+        idleTimeoutNanos = Math.max(host.options.keepaliveTimeout().toNanos(), idleTimeoutNanos);
+        scheduleIdleCheck(ctx, idleTimeoutNanos);
+        links.onInboundHandshake(node, hello.address(), ctx.channel().remoteAddress());
+    }
+
+    private void scheduleIdleCheck(ChannelHandlerContext ctx, long delayNanos) {
+        idleCheck =
+                host.loop.schedule(
+                        () -> {
+                            if (ctx.channel().isActive()) {
+                                checkIdle(ctx);
+                            }
+                        },
+                        delayNanos,
+                        TimeUnit.NANOSECONDS);
+    }
+
+    /** Closes an idle connection, so that a dead host does not keep its node id claimed. */
+    private void checkIdle(ChannelHandlerContext ctx) {
+        long restNanos = lastReadNanos + idleTimeoutNanos - System.nanoTime();
+        if (restNanos > 0) {
+            wasIdle = false;
+            scheduleIdleCheck(ctx, restNanos);
+        } else if (!wasIdle) {
+            // Check twice: after a pause of this process, pings may be unread in the socket.
+            wasIdle = true;
+            scheduleIdleCheck(ctx, idleTimeoutNanos / IDLE_INTERVALS);
+        } else {
+            host.counters.keepaliveTimeouts.increment();
+            TransportLog.LOG.warn(
+                    "{}: keepalive timeout on the connection from {}; closing it",
+                    host.self.node(),
+                    peer);
+            disconnect(ctx);
+        }
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        lastReadNanos = System.nanoTime();
+        super.channelRead(ctx, message);
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        ctx.flush();
+        if (received) {
+            received = false;
+            host.receiver.endOfBatch();
+        }
+    }
+
+    private void dropped(Frame.Unknown unknown) {
+        host.counters.unknownDropped.increment();
+        if (!droppedBefore) {
+            droppedBefore = true;
+            TransportLog.LOG.warn(
+                    "{}: dropped {} from {}, which may run a newer version. Further "
+                            + "drops on this connection are only counted",
+                    host.self.node(),
+                    unknown.what(),
+                    peer);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        stop(); // frees a partial frame, which a pending timer would keep reachable
+        finishHandshake();
+        if (idleCheck != null) {
+            idleCheck.cancel(false); // the peer chose the delay, which may be days
+        }
+        if (peer != null) {
+            host.claims.release(peer, ctx.channel());
+        }
+    }
+
+    private void finishHandshake() {
+        if (handshaking) {
+            handshaking = false;
+            host.pendingHandshakes.remove(this);
+        }
+    }
+
+    @Override
+    @Nullable NodeId sender() {
+        return peer;
+    }
+
+    @Override
+    @Nullable NodeId peer() {
+        return peer;
+    }
+
+    @Override
+    boolean isHandshakeFinished() {
+        return !handshaking;
+    }
+
+    @Override
+    String refusalKey(NodeId node) {
+        return "from " + node;
+    }
+}

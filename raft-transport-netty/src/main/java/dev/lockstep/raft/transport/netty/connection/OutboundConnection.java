@@ -1,0 +1,140 @@
+package dev.lockstep.raft.transport.netty.connection;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import java.security.SecureRandom;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A connection that this host dialled. It sends this host's messages, and receives only handshake
+ * responses and pongs.
+ */
+final class OutboundConnection extends PeerConnection {
+    private static final byte[] NO_PREFIX = {};
+    private static final SecureRandom CHALLENGES = new SecureRandom();
+
+    private final NodeId peer;
+    private final Listener owner;
+    private final long challenge = CHALLENGES.nextLong();
+    private boolean answered;
+    private boolean settled;
+
+    /** Receives the events of an outbound connection. */
+    interface Listener {
+        /**
+         * @param others the addresses at which the peer reaches other nodes
+         */
+        void onEstablished(Channel channel, List<PeerAddress> others);
+
+        void onPong();
+    }
+
+    OutboundConnection(ConnectionContext host, NodeId peer, Listener owner) {
+        super(host, NO_PREFIX);
+        this.peer = peer;
+        this.owner = owner;
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext ctx) {
+        Frame.Hello hello =
+                new Frame.Hello(
+                        HandshakeValidator.MIN_VERSION,
+                        HandshakeValidator.MAX_VERSION,
+                        host.self,
+                        peer,
+                        challenge,
+                        (int) host.options.keepaliveInterval().toMillis(),
+                        host.address);
+        write(ctx, HandshakeFrames.magic(), HandshakeFrames.encode(hello));
+        ctx.flush();
+        expectHandshake(ctx);
+    }
+
+    @Override
+    boolean handle(ChannelHandlerContext ctx, Frame frame) {
+        if (frame instanceof Frame.Refusal refusal) {
+            answered = true;
+            settled = true;
+            refusedBy(ctx, peer, refusal.fault());
+            return true;
+        }
+        if (!answered) {
+            if (frame instanceof Frame.HelloAck ack) {
+                onHelloAck(ctx, ack);
+                return true;
+            }
+            return false;
+        }
+        if (frame == Frame.Signal.PONG) {
+            owner.onPong();
+            return true;
+        }
+        if (frame instanceof Frame.Unknown) {
+            host.counters.unknownDropped.increment();
+            return true;
+        }
+        return false;
+    }
+
+    private void onHelloAck(ChannelHandlerContext ctx, Frame.HelloAck ack) {
+        answered = true;
+        Fault fault = verifyCertificate(ctx, ack.host());
+        if (fault == null) {
+            fault = host.handshake.faultOf(ack, challenge, peer, remote(ctx.channel()));
+        }
+        if (fault != null) {
+            settled = true;
+            refuse(ctx, peer, peer, fault);
+            return;
+        }
+        verifyBoot(ctx, ack.host(), conflict -> onBootVerified(ctx, ack, conflict));
+    }
+
+    private void onBootVerified(
+            ChannelHandlerContext ctx, Frame.HelloAck ack, @Nullable Fault conflict) {
+        settled = true;
+        Fault fault = conflict;
+        if (fault == null) {
+            fault = host.claims.claimOutbound(ack.host(), ctx.channel(), remote(ctx.channel()));
+        }
+        if (fault != null) {
+            refuse(ctx, peer, peer, fault);
+            return;
+        }
+        host.refusals.forget(refusalKey(peer));
+        owner.onEstablished(ctx.channel(), ack.others());
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        host.claims.release(peer, ctx.channel());
+    }
+
+    /** Returns null, because the peer sends envelopes only on the connection that it dialled. */
+    @Override
+    @Nullable NodeId sender() {
+        return null;
+    }
+
+    @Override
+    NodeId peer() {
+        return peer;
+    }
+
+    @Override
+    boolean isHandshakeFinished() {
+        return settled;
+    }
+
+    @Override
+    String refusalKey(NodeId node) {
+        return "to " + node;
+    }
+}

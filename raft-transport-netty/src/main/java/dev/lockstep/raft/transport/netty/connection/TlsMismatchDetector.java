@@ -1,0 +1,65 @@
+package dev.lockstep.raft.transport.netty.connection;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.tls.TlsManager;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+
+/**
+ * Detects from the first byte of an inbound connection that only one side uses TLS, and responds
+ * with a plaintext refusal. A plaintext peer can read it, and a TLS peer sees that this host has no
+ * TLS. If both sides agree, the handler removes itself.
+ */
+final class TlsMismatchDetector extends ChannelInboundHandlerAdapter {
+    private static final int TLS_HANDSHAKE = 22;
+    private static final int PLAINTEXT = HandshakeFrames.magic()[0];
+
+    private final ConnectionContext host;
+    private boolean refused;
+
+    TlsMismatchDetector(ConnectionContext host) {
+        this.host = host;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        ByteBuf in = (ByteBuf) message;
+        boolean isTls = host.tls != null;
+        if (refused) {
+            in.release();
+        } else if (in.getByte(in.readerIndex()) == (isTls ? PLAINTEXT : TLS_HANDSHAKE)) {
+            refused = true;
+            in.release();
+            refuse(
+                    ctx,
+                    isTls ? "in plaintext" : "with TLS",
+                    isTls ? "requires TLS" : "does not use TLS");
+        } else {
+            ctx.fireChannelRead(in);
+            ctx.pipeline().remove(this);
+        }
+    }
+
+    private void refuse(ChannelHandlerContext ctx, String how, String instead) {
+        String where = PeerConnection.remote(ctx.channel());
+        Fault fault =
+                TlsManager.fault(
+                        "a host at "
+                                + where
+                                + " connected "
+                                + how
+                                + " to "
+                                + host.self.node()
+                                + ", which "
+                                + instead
+                                + ". Enable TLS on all hosts of a cluster, or on none.");
+        host.counters.connectionsRefused.increment();
+        ctx.writeAndFlush(Unpooled.wrappedBuffer(HandshakeFrames.encode(new Frame.Refusal(fault))))
+                .addListener(written -> PeerConnection.abort(ctx));
+        host.refusals.report(null, "from " + where, fault);
+    }
+}

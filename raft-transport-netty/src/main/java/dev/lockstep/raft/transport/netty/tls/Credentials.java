@@ -1,0 +1,83 @@
+package dev.lockstep.raft.transport.netty.tls;
+
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.IdentityCipherSuiteFilter;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/** The TLS contexts for new connections, and the key material that they were built from. */
+record Credentials(SslContext accepting, SslContext dialling, KeyMaterial material) {
+
+    /**
+     * Builds the contexts.
+     *
+     * @param trusted the certificates that a peer's chain must lead to
+     * @param preferred the provider to use if it supports the options and the keys
+     */
+    static Credentials of(
+            KeyMaterial material,
+            List<X509Certificate> trusted,
+            TlsOptions options,
+            SslProvider preferred)
+            throws IOException {
+        // Netty's BoringSSL binding ignores a choice of TLS 1.3 suites and has no EdDSA.
+        SslProvider provider =
+                options.ciphers().isEmpty() && !material.usesEdDsa() ? preferred : SslProvider.JDK;
+        X509Certificate[] chain = material.chain().toArray(X509Certificate[]::new);
+        SslContextBuilder server =
+                SslContextBuilder.forServer(material.key(), chain).clientAuth(ClientAuth.REQUIRE);
+        SslContextBuilder client = SslContextBuilder.forClient().keyManager(material.key(), chain);
+        try {
+            client.endpointIdentificationAlgorithm(null); // a certificate names a node, not a host
+        } catch (NoSuchMethodError ignored) {
+            // Older releases of Netty 4.1 lack the method, and do not verify host names by default.
+        }
+        try {
+            PeerTrustManager trust = new PeerTrustManager(trusted.toArray(X509Certificate[]::new));
+            return new Credentials(
+                    context(server, trust, options, provider),
+                    context(client, trust, options, provider),
+                    material);
+        } catch (GeneralSecurityException e) {
+            throw new IOException("The trusted CAs can't be used: " + e.getMessage(), e);
+        }
+    }
+
+    private static SslContext context(
+            SslContextBuilder builder,
+            PeerTrustManager trust,
+            TlsOptions options,
+            SslProvider provider)
+            throws IOException {
+        SslContext context =
+                builder.sslProvider(provider)
+                        .trustManager(trust)
+                        .protocols(options.protocols())
+                        .ciphers(
+                                options.ciphers().isEmpty() ? null : options.ciphers(),
+                                IdentityCipherSuiteFilter.INSTANCE)
+                        .sessionTimeout(1) // a resumed session would skip certificate validation
+                        .build();
+        try { // detects an unknown protocol or cipher before the first connection
+            ReferenceCountUtil.release(context.newEngine(ByteBufAllocator.DEFAULT));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(
+                    "TLS with protocols "
+                            + options.protocols()
+                            + " and ciphers "
+                            + options.ciphers()
+                            + " is not supported: "
+                            + e.getMessage(),
+                    e);
+        }
+        return context;
+    }
+}

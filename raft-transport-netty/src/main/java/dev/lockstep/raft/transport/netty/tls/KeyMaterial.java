@@ -1,0 +1,160 @@
+package dev.lockstep.raft.transport.netty.tls;
+
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/**
+ * The contents of a host's TLS files or key stores at one moment.
+ *
+ * @param chain the certificate of {@code key}, followed by its issuers in order
+ */
+record KeyMaterial(PrivateKey key, List<X509Certificate> chain, List<X509Certificate> trusted) {
+
+    /**
+     * Reads all sources. Paths are neither normalized nor resolved in advance, so each call follows
+     * the current target of a symbolic link.
+     *
+     * @throws IOException if a source is unusable; names it and the reason
+     */
+    static KeyMaterial read(KeySources sources) throws IOException {
+        TlsOptions options = sources.options();
+        Map<Path, byte[]> files = new HashMap<>(); // one version of a file that has several roles
+        KeySources.Store keys = sources.keyStore();
+        KeySources.Store trust = sources.trustStore();
+        String source = certificateSource(sources);
+        try {
+            KeyPair pair;
+            List<X509Certificate> certificates;
+            if (keys == null) {
+                certificates = Pem.certificates(bytes(options.certificate(), files));
+                source = options.privateKey().toString();
+                pair = Pem.keyPair(bytes(options.privateKey(), files), certificates);
+            } else {
+                var entry = KeyStores.keyEntry(open(keys, options.certificate(), files), keys);
+                certificates =
+                        Stream.of(entry.getCertificateChain())
+                                .map(X509Certificate.class::cast)
+                                .toList();
+                pair = new KeyPair(entry.getCertificate().getPublicKey(), entry.getPrivateKey());
+            }
+            List<X509Certificate> chain = CertificateChains.ordered(pair.getPublic(), certificates);
+            source =
+                    trust != null && trust.loaded != null
+                            ? "the KeyStore of trusted CAs"
+                            : options.trusted().toString();
+            List<X509Certificate> trusted;
+            if (trust == null) {
+                trusted = Pem.certificates(bytes(options.trusted(), files));
+            } else {
+                boolean sameStore =
+                        keys != null
+                                && Objects.equals(keys.loaded, trust.loaded)
+                                && options.trusted().equals(options.certificate());
+                trusted =
+                        KeyStores.trusted(
+                                open(trust, options.trusted(), files),
+                                sameStore ? chain : List.of());
+            }
+            return new KeyMaterial(pair.getPrivate(), chain, trusted);
+        } catch (NoSuchFileException e) {
+            throw new NoSuchFileException(source, null, "this TLS file does not exist");
+        } catch (AccessDeniedException e) {
+            throw new AccessDeniedException(source, null, "no permission to read this TLS file");
+        } catch (GeneralSecurityException | IOException | RuntimeException e) {
+            // The JDK's parsers report some corrupt input with unchecked exceptions.
+            throw new IOException(source + " can't be used: " + e.getMessage(), e);
+        }
+    }
+
+    /** Names the source of the host's certificate, for messages. */
+    static String certificateSource(KeySources sources) {
+        KeySources.Store keys = sources.keyStore();
+        return keys != null && keys.loaded != null
+                ? "the KeyStore"
+                : sources.options().certificate().toString();
+    }
+
+    private static KeyStore open(KeySources.Store store, Path file, Map<Path, byte[]> files)
+            throws IOException, GeneralSecurityException {
+        return store.loaded != null
+                ? store.loaded
+                : KeyStores.parse(bytes(file, files), store.password);
+    }
+
+    private static byte[] bytes(Path file, Map<Path, byte[]> files) throws IOException {
+        byte[] bytes = files.get(file);
+        if (bytes == null) {
+            bytes = Files.readAllBytes(file);
+            files.put(file, bytes);
+        }
+        return bytes;
+    }
+
+    X509Certificate leaf() {
+        return chain.get(0);
+    }
+
+    /** Returns when the whole chain becomes valid. */
+    Instant notBefore() {
+        return Collections.max(validated().map(each -> each.getNotBefore().toInstant()).toList());
+    }
+
+    /** Returns the earliest expiry in the chain. */
+    Instant notAfter() {
+        return Collections.min(validated().map(each -> each.getNotAfter().toInstant()).toList());
+    }
+
+    /** Peers do not check the dates of a trusted CA, or of the certificates above it. */
+    private Stream<X509Certificate> validated() {
+        return Stream.concat(Stream.of(leaf()), chain.stream().takeWhile(each -> !isAnchor(each)));
+    }
+
+    private boolean isAnchor(X509Certificate certificate) {
+        return trusted.stream()
+                .anyMatch(
+                        ca ->
+                                ca.getSubjectX500Principal()
+                                                .equals(certificate.getSubjectX500Principal())
+                                        && ca.getPublicKey().equals(certificate.getPublicKey()));
+    }
+
+    /** Returns whether the chain leads to one of the host's own CAs, whatever its dates. */
+    boolean isAnchored() {
+        return chain.stream()
+                .anyMatch(
+                        each ->
+                                isAnchor(each)
+                                        || trusted.stream()
+                                                .anyMatch(
+                                                        ca ->
+                                                                CertificateChains.isIssuedBy(
+                                                                        each, ca)));
+    }
+
+    boolean usesEdDsa() {
+        return Stream.concat(chain.stream(), trusted.stream())
+                .anyMatch(each -> each.getPublicKey().getAlgorithm().startsWith("Ed"));
+    }
+
+    /** Omits the key, which some providers print. */
+    @Override
+    public String toString() {
+        return "KeyMaterial[" + leaf().getSubjectX500Principal() + "]";
+    }
+}

@@ -1,0 +1,100 @@
+package dev.lockstep.raft.transport.netty.connection;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.transport.netty.LeakChecked;
+import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.Samples;
+import dev.lockstep.raft.transport.netty.TestHost;
+import dev.lockstep.raft.transport.netty.address.NameLookup;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.DefaultChannelId;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class InboundConnectionTest extends LeakChecked {
+    /** Closing a channel of Netty's for tests forgets its timers, so the host has another one's. */
+    private final EmbeddedChannel clock = new EmbeddedChannel();
+
+    private final HostIdentity n1 = Samples.identity("n1", 1);
+    private final HostIdentity n2 = Samples.identity("n2", 1);
+    private final NettyOptions options = NettyOptions.defaults();
+    private final ConnectionContext host =
+            new ConnectionContext(
+                    n1,
+                    null,
+                    Set.of(n1.node(), n2.node()),
+                    options,
+                    new TestHost(n1.node(), NettyTransport.plaintext()),
+                    clock.eventLoop(),
+                    null,
+                    Runnable::run,
+                    new TransportCounters());
+    private final PeerLinks links =
+            new PeerLinks(
+                    host, Peers.at(List.of()), new Bootstrap(), Runnable::run, NameLookup.SYSTEM);
+
+    @Test
+    void closedConnectionIsNotRetainedByItsIdleTimer() throws Exception {
+        EmbeddedChannel accepted = new EmbeddedChannel(new InboundConnection(host, links));
+        int day = (int) TimeUnit.DAYS.toMillis(1);
+        accepted.writeInbound(
+                Unpooled.wrappedBuffer(
+                        HandshakeFrames.magic(),
+                        HandshakeFrames.encode(
+                                new Frame.Hello(1, 1, n2, n1.node(), 42, day, null))));
+        clock.advanceTimeBy(options.handshakeTimeout().toNanos(), TimeUnit.NANOSECONDS);
+        assertThat(clock.runScheduledPendingTasks()).as("nanos to its next look").isPositive();
+        accepted.finishAndReleaseAll();
+        assertThat(clock.runScheduledPendingTasks()).as("none").isEqualTo(-1);
+        clock.finishAndReleaseAll();
+    }
+
+    /** A connection that comes from somewhere. */
+    private static final class From extends EmbeddedChannel {
+        private final InetSocketAddress address;
+
+        From(String address, ChannelHandler handler) throws Exception {
+            super(DefaultChannelId.newInstance(), false, false, handler);
+            this.address = new InetSocketAddress(address, 50_000);
+            register();
+        }
+
+        @Override
+        protected SocketAddress remoteAddress0() {
+            return address;
+        }
+    }
+
+    /** With TLS each waits for its turn, which who is closed as the oldest would never get. */
+    @Test
+    void aFloodFromOneAddressClosesItsOwnConnections() throws Exception {
+        List<From> peers = new ArrayList<>();
+        List<From> flood = new ArrayList<>();
+        for (int i = 1; i <= 3; i++) {
+            peers.add(new From("10.0.0." + i, new InboundConnection(host, links)));
+        }
+        while (flood.size() < 1000) {
+            flood.add(new From("10.0.0.9", new InboundConnection(host, links)));
+        }
+        assertThat(peers).allMatch(EmbeddedChannel::isOpen);
+        assertThat(flood.subList(0, 1000 - 253)).noneMatch(EmbeddedChannel::isOpen);
+        assertThat(flood.subList(1000 - 253, 1000)).allMatch(EmbeddedChannel::isOpen);
+        peers.forEach(EmbeddedChannel::finishAndReleaseAll);
+        flood.forEach(EmbeddedChannel::finishAndReleaseAll);
+        clock.finishAndReleaseAll();
+    }
+}
