@@ -12,7 +12,6 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
-
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +21,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lockstep in the yardstick: a host with one group, everything by default but the election timeout.
+ * The Lockstep adapter for the cross-library benchmark: one group, with default options except for
+ * the election timeout.
  */
 public final class LockstepPeer implements Peer {
     private RaftHost host;
@@ -80,8 +80,8 @@ public final class LockstepPeer implements Peer {
                                 for (long count = in.readLong(); counter.count() < count; ) {
                                     counter.apply(
                                             Payload.EMPTY
-                                                    .asByteBuffer()); // the yardstick's counter
-                                                                      // only counts up
+                                                    // the counter can only be incremented
+                                                    .asByteBuffer());
                                 }
                             }
                         });

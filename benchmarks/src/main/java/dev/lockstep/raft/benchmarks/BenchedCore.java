@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** One core of three servers, with a disk and a state machine that are done when they are told. */
+/** The core of one replica in a group of three. The benchmark drives its disk and state machine. */
 final class BenchedCore implements Effect.Runner {
     static final ReplicaId SELF = replica(1);
     static final ReplicaId FIRST = replica(2);
     static final ReplicaId SECOND = replica(3);
 
-    /** Small, so that a steady state comes soon: the log must forget as much as it takes in. */
+    /** Small, so that the cache soon reaches a steady state of eviction. */
     private static final int CACHE_BYTES = 1 << 20;
 
     private static final long WALL_MILLIS = 1_700_000_000_000L;
@@ -33,7 +33,7 @@ final class BenchedCore implements Effect.Runner {
     private @Nullable PersistToken token;
     private long handed;
 
-    /** Sends and applies seen, for the benchmark to consume. */
+    /** Counts effects, so that the JIT compiler cannot eliminate the work. */
     long effects;
 
     BenchedCore() {
@@ -78,12 +78,12 @@ final class BenchedCore implements Effect.Runner {
         step(Event.Wake.INSTANCE);
     }
 
-    /** Carries the effects out; the disk has done all by the next drain. */
+    /** Runs the pending effects. */
     void drain() {
         core.drainEffects(this);
     }
 
-    /** The disk is done with what it was given. */
+    /** Completes the pending disk writes. */
     void sync() {
         if (token != null) {
             PersistToken done = token;
@@ -92,7 +92,7 @@ final class BenchedCore implements Effect.Runner {
         }
     }
 
-    /** The state machine is done with what it was given. */
+    /** Reports all delivered entries as applied. */
     void applied() {
         if (core.appliedIndex() < handed) {
             step(new Event.Applied(handed));
@@ -118,7 +118,7 @@ final class BenchedCore implements Effect.Runner {
 
     @Override
     public void load(Effect.Load effect) {
-        throw new IllegalStateException("nothing is to be read back in a benchmark: " + effect);
+        throw new IllegalStateException("unexpected log read in a benchmark: " + effect);
     }
 
     @Override
@@ -128,7 +128,7 @@ final class BenchedCore implements Effect.Runner {
 
     @Override
     public void refused(Effect.Refused effect) {
-        throw new IllegalStateException("nothing is to be refused in a benchmark: " + effect);
+        throw new IllegalStateException("unexpected rejection in a benchmark: " + effect);
     }
 
     @Override

@@ -17,18 +17,18 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** The production log in a directory of its own, and one group that writes to it. */
+/** The production log in its own directory, with one group that writes to it. */
 final class BenchedLog implements AutoCloseable {
     private static final long TERM = 1;
 
-    /** So much log is kept behind what is cut, so that files of segments are used again. */
+    /** The log size that triggers compaction, so that segment files are recycled. */
     private static final long KEPT_BYTES = 160L << 20;
 
     private final LogStore store;
     private final GroupId group;
     private long last;
     private long base;
-    private long bytesSinceCut;
+    private long retainedBytes;
 
     BenchedLog(Path directory, String name) throws IOException {
         store = open(directory);
@@ -62,8 +62,8 @@ final class BenchedLog implements AutoCloseable {
     }
 
     /**
-     * Appends so many batches, each made durable by a sync of its own; the next one is taken while
-     * the disk is at work, as a host does that has more to write.
+     * Appends batches with one sync each. Like a busy host, it prepares the next batch during the
+     * sync of the previous one.
      */
     void append(Payload payload, int count, int batches) throws IOException {
         take(payload, count);
@@ -75,7 +75,7 @@ final class BenchedLog implements AutoCloseable {
             }
         }
         store.sync();
-        cutIfLong();
+        compactIfLong();
     }
 
     private void take(Payload payload, int count) throws IOException {
@@ -84,13 +84,13 @@ final class BenchedLog implements AutoCloseable {
             entries.add(new Entry(TERM, ++last, EntryKind.COMMAND, last, payload));
         }
         store.append(new ReplicaWrite(group, null, null, 0, entries));
-        bytesSinceCut += (long) count * payload.size();
+        retainedBytes += (long) count * payload.size();
     }
 
-    /** Cuts the log in its middle when there is enough of it, as snapshots do. */
-    void cutIfLong() throws IOException {
-        if (bytesSinceCut > KEPT_BYTES) {
-            bytesSinceCut -= KEPT_BYTES / 2;
+    /** Compacts the older half of a long log, as a snapshot would. */
+    void compactIfLong() throws IOException {
+        if (retainedBytes > KEPT_BYTES) {
+            retainedBytes -= KEPT_BYTES / 2;
             base += (last - base) / 2;
             store.append(
                     new ReplicaWrite(group, null, null, 0, new LogPosition(TERM, base), List.of()));

@@ -24,8 +24,8 @@ import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.State;
 
 /**
- * What the protocol itself costs for a proposal of 256 bytes, from {@code step} to applied, without
- * disk, network and threads: alone, and with 64 in a batch. An operation is one proposal.
+ * Measures the protocol's cost for a 256-byte proposal, from {@code step} to applied, without disk,
+ * network or threads. An operation is one proposal, alone or in a batch of 64.
  */
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -39,7 +39,7 @@ public class CoreBenchmark {
         private final BenchedCore server = new BenchedCore();
         private long id;
 
-        /** Has it elected. */
+        /** Elects the replica. */
         public LeaderState() {
             server.waitForDeadline();
             server.receive(BenchedCore.FIRST, new PreVoteReply(1, true));
@@ -47,7 +47,8 @@ public class CoreBenchmark {
             server.sync();
             server.receive(BenchedCore.FIRST, new VoteReply(1, true));
             if (server.core.role() != Role.LEADER) {
-                throw new IllegalStateException("it wasn't elected: " + server.core.role());
+                throw new IllegalStateException(
+                        "expected a leader, but the role is " + server.core.role());
             }
             commit(0);
         }
@@ -71,7 +72,7 @@ public class CoreBenchmark {
         }
     }
 
-    /** A follower in term 1 to whom a leader sends what was committed one message before. */
+    /** A follower in term 1. Each append commits the entries of the previous one. */
     @State(Scope.Thread)
     public static class FollowerState {
         private final BenchedCore server = new BenchedCore();
@@ -99,7 +100,7 @@ public class CoreBenchmark {
         }
     }
 
-    /** What anything that keeps entries costs at least. */
+    /** The baseline: a plain queue of entries. */
     @State(Scope.Thread)
     public static class QueueState {
         private final ArrayDeque<Entry> queue = new ArrayDeque<>();
@@ -128,7 +129,7 @@ public class CoreBenchmark {
         return follower.append(follower.message(BATCH));
     }
 
-    /** The leader's message, which a decoder makes: part of the follower's figures. */
+    /** Measures creating the leader's message, which the follower's figures include. */
     @Benchmark
     public AppendEntries message(FollowerState follower) {
         return follower.message(1);
@@ -140,7 +141,7 @@ public class CoreBenchmark {
         return follower.message(BATCH);
     }
 
-    /** The yardstick: an entry made, queued and taken out again. */
+    /** Measures the baseline: creating, enqueuing and dequeuing an entry. */
     @Benchmark
     public Entry queue(QueueState state) {
         state.queue.addLast(new Entry(1, ++state.index, EntryKind.COMMAND, 1, COMMAND));

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * What the device itself can do: one writer, one file that was filled with zeros before, each write
- * behind the last and followed by fdatasync.
+ * The device's baseline: sequential writes by one thread to a zero-filled file, each followed by
+ * fdatasync.
  */
 final class DeviceFloor implements AutoCloseable {
     private static final int FILE_BYTES = 64 << 20;
@@ -21,8 +21,8 @@ final class DeviceFloor implements AutoCloseable {
     private long position;
 
     /**
-     * @param direct whether writes go past the page cache
-     * @param bytes of one write, a multiple of 512
+     * @param direct whether writes bypass the page cache
+     * @param bytes the size of each write, a multiple of 512
      */
     DeviceFloor(Path file, boolean direct, int bytes) throws IOException {
         try (FileChannel zeros =
@@ -43,7 +43,7 @@ final class DeviceFloor implements AutoCloseable {
         }
     }
 
-    /** Looked up, since newer compilers warn of it. */
+    /** Uses reflection, because newer compilers warn about this internal API. */
     private static OpenOption direct() throws IOException {
         try {
             return (OpenOption)
@@ -51,7 +51,7 @@ final class DeviceFloor implements AutoCloseable {
                             .getField("DIRECT")
                             .get(null);
         } catch (ReflectiveOperationException e) {
-            throw new IOException("this JDK doesn't write past the page cache", e);
+            throw new IOException("this JDK does not support direct I/O", e);
         }
     }
 
@@ -67,7 +67,7 @@ final class DeviceFloor implements AutoCloseable {
         channel.force(false);
     }
 
-    /** Reads a file from its beginning to its end, a MiB at a time. */
+    /** Reads a whole file sequentially, 1 MiB at a time. */
     static long read(Path file) throws IOException {
         long bytes = 0;
         ByteBuffer chunk = ByteBuffer.allocateDirect(1 << 20);
@@ -79,7 +79,7 @@ final class DeviceFloor implements AutoCloseable {
         return bytes;
     }
 
-    /** Makes the system forget what it holds of a file in memory. */
+    /** Evicts a file from the page cache. */
     static void dropFromCache(Path file) throws IOException, InterruptedException {
         Process dd =
                 new ProcessBuilder(
@@ -92,7 +92,7 @@ final class DeviceFloor implements AutoCloseable {
                         .inheritIO()
                         .start();
         if (dd.waitFor() != 0) {
-            throw new IOException("dd can't drop " + file + " from the cache");
+            throw new IOException("dd failed to evict " + file + " from the page cache");
         }
     }
 

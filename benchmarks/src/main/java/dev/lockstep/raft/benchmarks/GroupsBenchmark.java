@@ -8,25 +8,23 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Many groups on each of three hosts, which are three processes of this machine: how long they take
- * to open, what they cost while nobody uses them, how long they are without a leader when a host is
- * killed, and whether a thousand that are used at once do as much as one.
+ * Measures many groups on three local host processes: time to open, idle cost, throughput compared
+ * with one group, and failover time after a host is killed.
  *
- * <p>Arguments: a directory, which should be empty; how many groups, 10,000 unless told; how many
- * of them are used at once, 1,000 unless told; for how many seconds each thing is measured, 20
- * unless told.
+ * <p>Arguments: an empty directory, the number of groups (default 10,000), the number of active
+ * groups (1,000), and the seconds per measurement (20).
  */
 public final class GroupsBenchmark {
-    private static final int MOST_AT_ONCE = 100_000;
+    private static final int MAX_IN_FLIGHT = 100_000;
 
-    /** Over all hosts, however many groups share them, so that figures can be compared. */
-    private static final int[] PROPOSALS_AT_ONCE = {1_000, 10_000, MOST_AT_ONCE};
+    /** Totals across all hosts and groups, so that the figures are comparable. */
+    private static final int[] IN_FLIGHT = {1_000, 10_000, MAX_IN_FLIGHT};
 
-    /** Two cores compile for the better part of a minute what three hosts run. */
+    /** JIT compilation for three hosts takes most of a minute on two CPUs. */
     private static final int WARM_UPS = 2;
 
-    /** Founding and electing all at once would keep two cores from answering in time. */
-    private static final int AT_ONCE = 500;
+    /** Bootstrapping all groups at once would cause timeouts on two CPUs. */
+    private static final int BATCH = 500;
 
     private final List<HostProcess> hosts = new ArrayList<>();
     private final int seconds;
@@ -35,7 +33,7 @@ public final class GroupsBenchmark {
         this.seconds = seconds;
     }
 
-    /** Runs it. */
+    /** Runs the benchmark. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         int groups = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 10_000;
         int active = arguments.length > 2 ? Integer.parseInt(arguments[2]) : 1_000;
@@ -50,46 +48,49 @@ public final class GroupsBenchmark {
             throws IOException, InterruptedException {
         Files.createDirectories(directory);
         hosts.addAll(HostProcess.three(GroupsHost.class, directory));
-        List<Long> empty = ask("heap");
+        List<Long> empty = request("heap");
         long began = System.nanoTime();
-        for (int opened = 0; opened < groups; opened += AT_ONCE) {
-            ask("open " + Math.min(AT_ONCE, groups - opened));
+        for (int opened = 0; opened < groups; opened += BATCH) {
+            request("open " + Math.min(BATCH, groups - opened));
         }
-        say(
-                "%,d groups opened on each of three hosts, 500 at once, and led: %.1f s",
+        print(
+                "%,d groups opened on three hosts, 500 at a time, and leaders elected: %.1f s",
                 groups, secondsSince(began));
-        ask("asleep");
-        say("all asleep: %.1f s after the first was opened", secondsSince(began));
-        List<Long> full = ask("heap");
+        request("asleep");
+        print("all quiescent: %.1f s after the first was opened", secondsSince(began));
+        List<Long> full = request("heap");
         for (int i = 0; i < full.size(); i++) {
-            say(
+            print(
                     "%s: heap per group %,d bytes",
                     hosts.get(i).node(), (full.get(i) - empty.get(i)) / groups);
         }
         idle();
-        for (int i = 0; i < WARM_UPS; i++) { // until what they run is compiled
-            load(1, MOST_AT_ONCE);
-            load(active, MOST_AT_ONCE);
+        for (int i = 0; i < WARM_UPS; i++) {
+            load(1, MAX_IN_FLIGHT);
+            load(active, MAX_IN_FLIGHT);
         }
-        int ofEach = MOST_AT_ONCE / active;
-        say(
-                "1 group in use, with %,d proposals at once, as each of %,d has below: %s",
+        int ofEach = MAX_IN_FLIGHT / active;
+        print(
+                "1 active group, %,d proposals in flight (the peak share of each of "
+                        + "%,d groups): %s",
                 ofEach, active, load(1, ofEach));
-        for (int atOnce : PROPOSALS_AT_ONCE) {
-            say("%,d proposals at once, over all hosts:", atOnce);
-            say("    1 group in use: %s", load(1, atOnce));
-            say("%,5d groups in use: %s", active, load(active, atOnce));
+        for (int inFlight : IN_FLIGHT) {
+            print("%,d proposals in flight across all hosts:", inFlight);
+            print("    1 active group:  %s", load(1, inFlight));
+            print("%,5d active groups: %s", active, load(active, inFlight));
         }
-        ask("asleep");
+        request("asleep");
         kill();
     }
 
-    /** Told with what a proposal costs, which is about the same on a busy machine. */
-    private String load(int groups, int atOnce) throws IOException {
+    /**
+     * Returns the throughput, and the CPU time per proposal, which varies less on a busy machine.
+     */
+    private String load(int groups, int inFlight) throws IOException {
         double before = cpuSeconds();
-        int depth = Math.max(1, atOnce / groups);
+        int depth = Math.max(1, inFlight / groups);
         long done =
-                ask("load " + groups + " " + depth + " " + seconds).stream()
+                request("load " + groups + " " + depth + " " + seconds).stream()
                         .mapToLong(n -> n)
                         .sum();
         return String.format(
@@ -99,7 +100,7 @@ public final class GroupsBenchmark {
                 (cpuSeconds() - before) * 1e6 / done);
     }
 
-    /** Of all hosts. */
+    /** Returns the CPU time of all hosts. */
     private double cpuSeconds() throws IOException {
         double sum = 0;
         for (HostProcess host : hosts) {
@@ -116,12 +117,12 @@ public final class GroupsBenchmark {
         Thread.sleep(seconds * 1_000L);
         for (int i = 0; i < before.length; i++) {
             double used = hosts.get(i).cpuSeconds() - before[i];
-            say("%s: idle at %.2f%% of a core", hosts.get(i).node(), 100 * used / seconds);
+            print("%s: idle at %.2f%% of one CPU", hosts.get(i).node(), 100 * used / seconds);
         }
     }
 
     private void kill() throws IOException, InterruptedException {
-        List<Long> led = ask("led");
+        List<Long> led = request("led");
         int most = 0;
         for (int i = 1; i < led.size(); i++) {
             most = led.get(i) > led.get(most) ? i : most;
@@ -129,29 +130,29 @@ public final class GroupsBenchmark {
         HostProcess killed = hosts.remove(most);
         long began = System.nanoTime();
         killed.kill();
-        ask("led-without " + killed.node());
-        say(
-                "%s, which led %,d groups, killed: all led again after %.1f s",
+        request("led-without " + killed.node());
+        print(
+                "killed %s, the leader of %,d groups: failover complete after %.1f s",
                 killed.node(), led.get(most), secondsSince(began));
     }
 
-    /** All at once; answers once all have. */
-    private List<Long> ask(String command) throws IOException {
+    /** Sends a command to all hosts, then waits for their responses. */
+    private List<Long> request(String command) throws IOException {
         for (HostProcess host : hosts) {
-            host.tell(command);
+            host.send(command);
         }
-        List<Long> answers = new ArrayList<>();
+        List<Long> responses = new ArrayList<>();
         for (HostProcess host : hosts) {
-            answers.add(Long.parseLong(host.answer()));
+            responses.add(Long.parseLong(host.response()));
         }
-        return answers;
+        return responses;
     }
 
     private static double secondsSince(long began) {
         return (System.nanoTime() - began) / 1e9;
     }
 
-    private static void say(String format, Object... values) {
+    private static void print(String format, Object... values) {
         System.out.printf(Locale.ROOT, format + "%n", values);
     }
 }

@@ -29,29 +29,30 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One of the three processes of {@link GroupsBenchmark}: a host with many groups, told what to do
- * by lines on its standard input; each is answered by one line.
+ * A host process of {@link GroupsBenchmark}. It reads commands from standard input and responds to
+ * each with one line.
  *
  * <pre>
- * open N         opens N groups more; answers once each has a leader
- * asleep         answers once all of them sleep here
- * led-without X  answers once none of them has node X for its leader
- * led            how many of them this host leads
- * heap           bytes of heap in use after a collection
- * load K D S     D proposals at once to each of the first K groups that this host leads, for S seconds: how many succeeded
+ * open N         opens N more groups and waits until each has a leader
+ * asleep         waits until all local replicas are quiescent
+ * led-without X  waits until every group has a leader other than X
+ * led            returns the number of groups that this host leads
+ * heap           returns the heap bytes in use after a garbage collection
+ * load K D S     for S seconds, keeps D proposals in flight in each of the first K groups,
+ *                if this host leads it; returns the number that succeeded
  * </pre>
  */
 public final class GroupsHost implements RaftListener {
-    private static final int MOST_GROUPS = 100_000;
+    private static final int MAX_GROUPS = 100_000;
     private static final int PAYLOAD_BYTES = 100;
-    private static final StateMachine NOTHING = new Nothing();
+    private static final StateMachine NO_OP = new NoOpStateMachine();
 
     private final NodeId self;
 
-    /** By group, the number of the node that leads it, as far as known here; 0 for none. */
-    private final AtomicIntegerArray leaders = new AtomicIntegerArray(MOST_GROUPS);
+    /** The node number of each group's known leader; 0 for none. */
+    private final AtomicIntegerArray leaders = new AtomicIntegerArray(MAX_GROUPS);
 
-    private final AtomicInteger sleepers = new AtomicInteger();
+    private final AtomicInteger quiescentCount = new AtomicInteger();
     private final List<RaftGroup> groups = new ArrayList<>();
 
     private GroupsHost(String node) {
@@ -90,13 +91,13 @@ public final class GroupsHost implements RaftListener {
             case "open" -> {
                 int end = groups.size() + Integer.parseInt(command[1]);
                 while (groups.size() < end) {
-                    groups.add(host.open("g" + groups.size(), NOTHING));
+                    groups.add(host.open("g" + groups.size(), NO_OP));
                 }
                 yield millisUntil(leader -> leader != 0);
             }
             case "asleep" -> {
                 long began = System.nanoTime();
-                while (sleepers.get() < groups.size()) {
+                while (quiescentCount.get() < groups.size()) {
                     Thread.sleep(10);
                 }
                 yield TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
@@ -162,7 +163,7 @@ public final class GroupsHost implements RaftListener {
         return load.succeeded.sum();
     }
 
-    /** Proposes again and again; a group that fails is left alone for a moment. */
+    /** Proposes in a closed loop, and backs off briefly after a failure. */
     private static final class Load {
         private static final Payload PAYLOAD = Payload.wrap(new byte[PAYLOAD_BYTES]);
 
@@ -190,7 +191,7 @@ public final class GroupsHost implements RaftListener {
             var unused =
                     group.propose(PAYLOAD)
                             .whenComplete(
-                                    (answer, failure) -> {
+                                    (response, failure) -> {
                                         (failure == null ? succeeded : failed).increment();
                                         if (failure == null) {
                                             propose(group);
@@ -227,6 +228,6 @@ public final class GroupsHost implements RaftListener {
 
     @Override
     public void sleeps(GroupId group, boolean now) {
-        sleepers.addAndGet(now ? 1 : -1);
+        quiescentCount.addAndGet(now ? 1 : -1);
     }
 }

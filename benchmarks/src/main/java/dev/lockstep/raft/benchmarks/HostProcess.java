@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process with one host, told what to do by lines on its standard input; it answers each by one
- * line. The first line that it says is that it is ready.
+ * A child process that runs one host. It prints a line when it is ready, and then one line for each
+ * command on its standard input.
  */
 final class HostProcess {
     private final String node;
     private final Process process;
-    private final BufferedReader answers;
+    private final BufferedReader responses;
     private final BufferedWriter commands;
 
     private HostProcess(Class<?> main, String node, Path directory, List<String> peers)
@@ -37,14 +37,14 @@ final class HostProcess {
         command.addAll(peers);
         process =
                 new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-        answers = process.inputReader(StandardCharsets.UTF_8);
+        responses = process.inputReader(StandardCharsets.UTF_8);
         commands = process.outputWriter(StandardCharsets.UTF_8);
     }
 
     /**
      * Starts n1, n2 and n3, and waits until they are ready.
      *
-     * @param main takes a node's id, its directory, and the addresses of all
+     * @param main a main class that takes a node id, a directory and the addresses of all hosts
      */
     static List<HostProcess> three(Class<?> main, Path directory) throws IOException {
         List<String> peers = peers();
@@ -53,12 +53,12 @@ final class HostProcess {
             hosts.add(new HostProcess(main, "n" + i, directory, peers));
         }
         for (HostProcess host : hosts) {
-            host.answer();
+            host.response();
         }
         return hosts;
     }
 
-    /** On ports that are free now: another benchmark may run beside this one. */
+    /** Picks free ports, because another benchmark may be running. */
     private static List<String> peers() throws IOException {
         try (ServerSocket first = new ServerSocket(0);
                 ServerSocket second = new ServerSocket(0);
@@ -74,25 +74,25 @@ final class HostProcess {
         return node;
     }
 
-    void tell(String command) throws IOException {
+    void send(String command) throws IOException {
         commands.write(command + "\n");
         commands.flush();
     }
 
-    String answer() throws IOException {
-        String line = answers.readLine();
+    String response() throws IOException {
+        String line = responses.readLine();
         if (line == null) {
-            throw new IOException(node + " has ended");
+            throw new IOException(node + " exited unexpectedly");
         }
         return line;
     }
 
-    /** By SIGKILL. */
+    /** Sends SIGKILL and waits for the process to exit. */
     void kill() {
         process.destroyForcibly().onExit().join();
     }
 
-    /** Of all its threads, in user and system mode. */
+    /** Returns the user and system CPU time of all threads. */
     double cpuSeconds() throws IOException {
         String stat = Files.readString(Path.of("/proc", "" + process.pid(), "stat"));
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);

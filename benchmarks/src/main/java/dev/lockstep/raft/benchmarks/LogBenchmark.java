@@ -18,18 +18,18 @@ import java.util.stream.Stream;
 import org.HdrHistogram.Histogram;
 
 /**
- * The write-ahead log beside the floor of the device that it is on, both measured in turns in the
- * same run, so that a ratio means something on a machine that is busy with other things, too.
+ * Compares the write-ahead log with the raw device (the "floor"). The two alternate in one run, so
+ * the ratio is meaningful even on a busy machine.
  *
  * <p>Arguments: a directory on the device, then any of {@code latency}, {@code bandwidth}, {@code
- * restart} and {@code groups}; all without.
+ * restart} and {@code groups} (default: all).
  */
 public final class LogBenchmark {
     private static final int ROUNDS = 11;
     private static final int WARM_UP_ROUNDS = 3;
     private static final int LATENCY_WRITES = 300;
 
-    /** So many fill enough segments that from then on their files are used again. */
+    /** Warm-up rounds after which segment files are recycled. */
     private static final int ROUNDS_UNTIL_REUSE = 10;
 
     private static final long ROUND_BYTES = 64L << 20;
@@ -48,7 +48,7 @@ public final class LogBenchmark {
         void run() throws IOException;
     }
 
-    /** Runs it. */
+    /** Runs the benchmark. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         List<String> parts = Arrays.asList(arguments).subList(1, arguments.length);
         LogBenchmark benchmark = new LogBenchmark(Path.of(arguments[0]));
@@ -69,7 +69,7 @@ public final class LogBenchmark {
         }
     }
 
-    /** One entry of 256 bytes, one sync, again and again. */
+    /** Measures appending and syncing one 256-byte entry at a time. */
     private void latency() throws IOException {
         Path home = fresh("latency");
         Payload payload = BenchedLog.payload(256);
@@ -88,12 +88,12 @@ public final class LogBenchmark {
                 record(direct, directFloor::write);
             }
         }
-        say("depth 1, 256 bytes          p50      p99    p99.9");
+        print("depth 1, 256 bytes          p50      p99    p99.9");
         row("floor, 4 KiB", plain);
         row("floor, 4 KiB, direct", direct);
         row("log", log);
-        say(
-                "log p50 / floor p50: %.2f (to be at most 1.15); direct floor / floor: %.2f",
+        print(
+                "log p50 / floor p50: %.2f (target: at most 1.15); direct floor / floor: %.2f",
                 ratio(log, plain), ratio(direct, plain));
     }
 
@@ -110,7 +110,7 @@ public final class LogBenchmark {
     }
 
     private static void row(String name, Histogram times) {
-        say(
+        print(
                 "%-22s %7.0f  %7.0f  %7.0f us",
                 name,
                 times.getValueAtPercentile(50) / 1e3,
@@ -119,8 +119,8 @@ public final class LogBenchmark {
     }
 
     /**
-     * Batches of so many bytes, each with a sync of its own; entries of 4 KiB. The log takes the
-     * next batch while the disk is at work, as it does in a host; the floor has nothing to do.
+     * Measures batches of 4 KiB entries with one sync each. The log prepares the next batch during
+     * the sync, as in a host; the floor has nothing to prepare.
      */
     private void bandwidth(int bytes) throws IOException {
         Path home = fresh("bandwidth");
@@ -147,9 +147,10 @@ public final class LogBenchmark {
                 ratios[round] = log[round] / plain[round];
             }
         }
-        say(
-                "%4d KiB a sync: floor %.0f MiB/s, direct %.0f MiB/s, log %.0f MiB/s (of payload);"
-                        + " log / floor: median %.2f, %.2f to %.2f (to be at least 0.80)",
+        print(
+                "%4d KiB per sync: floor %.0f MiB/s, direct %.0f MiB/s, log %.0f "
+                        + "MiB/s (payload); log / floor: median %.2f, %.2f to %.2f (target: at "
+                        + "least 0.80)",
                 bytes >> 10,
                 median(plain),
                 median(direct),
@@ -167,7 +168,7 @@ public final class LogBenchmark {
         return (double) writes * bytes / (1 << 20) / ((System.nanoTime() - from) / 1e9);
     }
 
-    /** Opens a directory with 1 GiB of log that isn't in the page cache, and reads its files. */
+    /** Compares opening a 1 GiB log with reading its files, both with a cold page cache. */
     private void restart() throws IOException, InterruptedException {
         Path home = fresh("restart");
         Payload payload = BenchedLog.payload(1024);
@@ -203,9 +204,9 @@ public final class LogBenchmark {
                 ratios[round] = log / floor;
             }
         }
-        say(
-                "restart with 1 GiB: files read with %.0f MB/s, log opened with %.0f MB/s;"
-                        + " log / floor: median %.2f, %.2f to %.2f (to be at least 0.80)",
+        print(
+                "restart with 1 GiB: files read at %.0f MB/s, log opened at %.0f "
+                        + "MB/s; log / floor: median %.2f, %.2f to %.2f (target: at least 0.80)",
                 median(floors), median(logs), median(ratios), ratios[0], ratios[RESTARTS - 1]);
     }
 
@@ -215,7 +216,7 @@ public final class LogBenchmark {
         }
     }
 
-    /** What many groups cost: heap for each, and the checkpoint that every segment begins with. */
+    /** Measures the heap per group, and the cost of the checkpoint that starts each segment. */
     private void groups() throws IOException {
         Path home = fresh("groups");
         Payload payload = BenchedLog.payload(256);
@@ -233,7 +234,7 @@ public final class LogBenchmark {
             }
             store.sync();
             long perGroup = (usedHeap() - before) / GROUPS;
-            say(
+            print(
                     "%,d groups with %d entries each: %d bytes of heap per group",
                     GROUPS, ENTRIES_PER_GROUP, perGroup);
             Payload large = BenchedLog.payload(4096);
@@ -242,17 +243,17 @@ public final class LogBenchmark {
             while (System.nanoTime() < end) {
                 long from = System.nanoTime();
                 busy.append(large, 16);
-                busy.cutIfLong();
+                busy.compactIfLong();
                 appends.recordValue(System.nanoTime() - from);
             }
-            row("64 KiB beside them", appends);
-            say(
+            row("64 KiB appends", appends);
+            print(
                     "slowest, with a checkpoint of all groups: %.0f us; files: %d",
                     appends.getMaxValue() / 1e3, files(home).size());
         }
         long from = System.nanoTime();
         BenchedLog.open(home).close();
-        say("reopened in %.2f s", (System.nanoTime() - from) / 1e9);
+        print("reopened in %.2f s", (System.nanoTime() - from) / 1e9);
     }
 
     private static long usedHeap() {
@@ -279,7 +280,7 @@ public final class LogBenchmark {
         return values[values.length / 2];
     }
 
-    private static void say(String format, Object... values) {
+    private static void print(String format, Object... values) {
         System.out.println(String.format(Locale.ROOT, format, values));
     }
 }

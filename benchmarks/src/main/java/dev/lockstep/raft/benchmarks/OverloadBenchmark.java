@@ -8,24 +8,23 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What is still done when far more is asked than can be: three hosts, which are three processes of
- * this machine, one group, and a client beside the leader. First it finds the most that the group
- * sustains, with more and more proposals under way; then it proposes at ten times that rate,
- * whatever becomes of them.
+ * Measures goodput under overload, with one group on three local host processes and a client in the
+ * leader's process. It finds the peak closed-loop throughput, then offers ten times that rate in an
+ * open loop.
  *
- * <p>Arguments: a directory, which should be empty; the bytes of a command, 4,096 unless told.
+ * <p>Arguments: an empty directory, and the command size in bytes (default 4,096).
  */
 public final class OverloadBenchmark {
     private static final int WARM_UP_SECONDS = 20;
     private static final int SECONDS = 10;
     private static final int ROUNDS = 3;
-    private static final int LEAST_KIB = 512;
-    private static final int MOST_KIB = 16 * 1024;
+    private static final int MIN_KIB = 512;
+    private static final int MAX_KIB = 16 * 1024;
     private static final int TIMES = 10;
 
     private OverloadBenchmark() {}
 
-    /** Runs it. */
+    /** Runs the benchmark. */
     public static void main(String[] arguments) throws IOException {
         int payloadBytes = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 4_096;
         Path directory = Path.of(arguments[0]);
@@ -33,44 +32,47 @@ public final class OverloadBenchmark {
         List<HostProcess> hosts = HostProcess.three(OverloadHost.class, directory);
         Runtime.getRuntime().addShutdownHook(new Thread(() -> hosts.forEach(HostProcess::kill)));
         HostProcess leader = leader(hosts);
-        ask(leader, "sustain " + payloadBytes + " " + WARM_UP_SECONDS + " " + MOST_KIB);
+        request(leader, "sustain " + payloadBytes + " " + WARM_UP_SECONDS + " " + MAX_KIB);
         int bestKib = bestInFlight(leader, payloadBytes);
         long electionsBefore = elections(hosts);
         double[] ratios = new double[ROUNDS];
         for (int i = 0; i < ROUNDS; i++) {
             long sustained = sustained(leader, payloadBytes, bestKib);
-            long[] pressed =
-                    ask(leader, "press " + payloadBytes + " " + SECONDS + " " + sustained * TIMES);
-            long done = pressed[0] / SECONDS;
+            long[] overloaded =
+                    request(
+                            leader,
+                            "press " + payloadBytes + " " + SECONDS + " " + sustained * TIMES);
+            long done = overloaded[0] / SECONDS;
             ratios[i] = (double) done / sustained;
             System.out.printf(
                     Locale.ROOT,
-                    "sustained %,d/s; asked for %,d/s: %,d/s done (%.2f), %,d refused, %,d with"
-                            + " unknown outcome%n",
+                    "sustained %,d/s; offered %,d/s: %,d/s completed (%.2f), %,d "
+                            + "rejected, %,d with unknown outcome%n",
                     sustained,
-                    pressed[3] / SECONDS,
+                    overloaded[3] / SECONDS,
                     done,
                     ratios[i],
-                    pressed[1],
-                    pressed[2]);
+                    overloaded[1],
+                    overloaded[2]);
         }
         Arrays.sort(ratios);
         System.out.printf(
                 Locale.ROOT,
-                "%d bytes: under %d times the load %.2f of what is sustained, elections: %d%n",
+                "%d bytes: at %d times the load, goodput is %.2f of the sustained "
+                        + "rate; elections: %d%n",
                 payloadBytes,
                 TIMES,
                 ratios[ROUNDS / 2],
                 elections(hosts) - electionsBefore);
     }
 
-    /** With how many KiB of proposals under way most is done. */
+    /** Returns the KiB in flight that give the highest throughput. */
     private static int bestInFlight(HostProcess leader, int payloadBytes) throws IOException {
         long most = 0;
-        int best = LEAST_KIB;
-        for (int kib = LEAST_KIB; kib <= MOST_KIB; kib *= 2) {
+        int best = MIN_KIB;
+        for (int kib = MIN_KIB; kib <= MAX_KIB; kib *= 2) {
             long sustained = sustained(leader, payloadBytes, kib);
-            System.out.printf(Locale.ROOT, "%,6d KiB under way: %,d/s%n", kib, sustained);
+            System.out.printf(Locale.ROOT, "%,6d KiB in flight: %,d/s%n", kib, sustained);
             if (sustained > most) {
                 most = sustained;
                 best = kib;
@@ -81,31 +83,31 @@ public final class OverloadBenchmark {
 
     private static long sustained(HostProcess leader, int payloadBytes, int kib)
             throws IOException {
-        return ask(leader, "sustain " + payloadBytes + " " + SECONDS + " " + kib)[0] / SECONDS;
+        return request(leader, "sustain " + payloadBytes + " " + SECONDS + " " + kib)[0] / SECONDS;
     }
 
     private static HostProcess leader(List<HostProcess> hosts) throws IOException {
         for (HostProcess host : hosts) {
-            host.tell("leads");
+            host.send("leads");
         }
         HostProcess leader = hosts.get(0);
         for (HostProcess host : hosts) {
-            leader = Long.parseLong(host.answer()) == 1 ? host : leader;
+            leader = Long.parseLong(host.response()) == 1 ? host : leader;
         }
         return leader;
     }
 
-    /** Terms that began. */
+    /** Returns the highest term on any host. */
     private static long elections(List<HostProcess> hosts) throws IOException {
         long most = 0;
         for (HostProcess host : hosts) {
-            most = Math.max(most, ask(host, "term")[0]);
+            most = Math.max(most, request(host, "term")[0]);
         }
         return most;
     }
 
-    private static long[] ask(HostProcess host, String command) throws IOException {
-        host.tell(command);
-        return Arrays.stream(host.answer().split(" ", -1)).mapToLong(Long::parseLong).toArray();
+    private static long[] request(HostProcess host, String command) throws IOException {
+        host.send(command);
+        return Arrays.stream(host.response().split(" ", -1)).mapToLong(Long::parseLong).toArray();
     }
 }

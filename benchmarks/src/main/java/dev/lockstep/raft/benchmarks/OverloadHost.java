@@ -19,19 +19,19 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One of the three processes of {@link OverloadBenchmark}.
+ * A host process of {@link OverloadBenchmark}. It accepts these commands:
  *
  * <pre>
- * leads          1 when this host leads the group, which has a leader then
- * term           the group's term
- * sustain B S K  proposals of B bytes for S seconds, with K KiB of them under way
- * press B S R    R proposals a second, whatever becomes of them
+ * leads          waits for a leader; returns 1 if it is this host, otherwise 0
+ * term           returns the group's term
+ * sustain B S K  proposes B-byte commands for S seconds, with K KiB in flight
+ * press B S R    proposes B-byte commands for S seconds, at R per second in an open loop
  * </pre>
  *
- * The last two answer with how many were done, refused, of unknown outcome, and asked for.
+ * The last two return four counts: completed, rejected, unknown outcome and offered.
  */
 public final class OverloadHost {
-    private static final int AT_ONCE = 1_024;
+    private static final int BATCH = 1_024;
     private static final long PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private final LongAdder done = new LongAdder();
@@ -54,12 +54,13 @@ public final class OverloadHost {
                         .storage(FileStorage.in(Path.of(arguments[1])))
                         .transport(NettyTransport.plaintext())
                         .start()) {
-            OverloadHost pressed = new OverloadHost(host.open("pressed", new Nothing()));
+            OverloadHost overloaded =
+                    new OverloadHost(host.open("pressed", new NoOpStateMachine()));
             System.out.println("ready");
             BufferedReader in =
                     new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
             for (String line = in.readLine(); line != null; line = in.readLine()) {
-                System.out.println(pressed.run(line.split(" ", -1)));
+                System.out.println(overloaded.run(line.split(" ", -1)));
             }
         }
     }
@@ -77,7 +78,7 @@ public final class OverloadHost {
                             Integer.parseInt(command[2]),
                             Integer.parseInt(command[3]) * 1024 / Integer.parseInt(command[1]));
             case "press" ->
-                    press(
+                    offerLoad(
                             payload(command[1]),
                             Integer.parseInt(command[2]),
                             Long.parseLong(command[3]));
@@ -92,45 +93,46 @@ public final class OverloadHost {
     private String sustain(Payload command, int seconds, int inFlight) throws InterruptedException {
         begin();
         Semaphore free = new Semaphore(inFlight);
-        long asked = 0;
+        long offered = 0;
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
         while (System.nanoTime() < end) {
             free.acquire();
-            asked++;
+            offered++;
             propose(command, free);
         }
-        String result = result(asked);
+        String result = result(offered);
         free.acquire(inFlight);
         return result;
     }
 
-    /** Whoever is late for its next proposals makes them at once: clients don't wait for it. */
-    private String press(Payload command, int seconds, long perSecond) throws InterruptedException {
+    /** Proposes at a fixed rate and catches up after a delay, as independent clients would. */
+    private String offerLoad(Payload command, int seconds, long perSecond)
+            throws InterruptedException {
         begin();
         Semaphore ended = new Semaphore(0);
-        long asked = 0;
+        long offered = 0;
         long begun = System.nanoTime();
         long length = TimeUnit.SECONDS.toNanos(seconds);
         for (long now = 0; now < length; now = System.nanoTime() - begun) {
             long due = (long) (now * 1e-9 * perSecond);
-            if (asked >= due) {
+            if (offered >= due) {
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
-            for (int i = 0; asked < due && i < AT_ONCE; i++) {
-                asked++;
+            for (int i = 0; offered < due && i < BATCH; i++) {
+                offered++;
                 propose(command, ended);
             }
         }
-        String result = result(asked);
-        ended.acquire(Math.toIntExact(asked));
+        String result = result(offered);
+        ended.acquire(Math.toIntExact(offered));
         return result;
     }
 
     private void propose(Payload command, Semaphore ended) {
         var unused =
                 group.propose(command)
-                        .handle( // not whenComplete, which makes another exception of each
-                                (answer, failure) -> {
+                        .handle( // whenComplete would wrap each failure in a new exception
+                                (response, failure) -> {
                                     LongAdder outcome =
                                             failure == null
                                                     ? done
@@ -149,7 +151,7 @@ public final class OverloadHost {
         unknown.reset();
     }
 
-    private String result(long asked) {
-        return done.sum() + " " + refused.sum() + " " + unknown.sum() + " " + asked;
+    private String result(long offered) {
+        return done.sum() + " " + refused.sum() + " " + unknown.sum() + " " + offered;
     }
 }

@@ -1,4 +1,4 @@
-/** JMH benchmarks. */
+/** Benchmarks of the core, the codec, the write-ahead log and whole clusters. */
 @NullMarked
 package dev.lockstep.raft.benchmarks;
 

@@ -6,15 +6,15 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 
-/** A state machine without a state, so that what is measured is the library. */
-final class Nothing implements StateMachine {
+/** A state machine that does nothing, so that only the library is measured. */
+final class NoOpStateMachine implements StateMachine {
     @Override
     public Payload apply(Command command) {
         return Payload.EMPTY;
     }
 
     @Override
-    public Payload query(Payload question) {
+    public Payload query(Payload query) {
         return Payload.EMPTY;
     }
 
