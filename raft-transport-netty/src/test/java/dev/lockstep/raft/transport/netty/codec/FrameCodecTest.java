@@ -279,7 +279,7 @@ class FrameCodecTest {
                             codec.decode(wire.build().toByteArray());
                         })
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("only a leader makes");
+                .hasMessageContaining("only a leader creates");
     }
 
     @Test
