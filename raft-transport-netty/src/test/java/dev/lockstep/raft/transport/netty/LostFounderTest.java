@@ -135,7 +135,7 @@ class LostFounderTest {
         await().until(() -> back.group().status().role() == Role.HALTED);
         Fault fault = back.group().status().fault();
         assertThat(fault.code()).isEqualTo(Fault.Code.FOUNDING_MISMATCH);
-        assertThat(fault.message()).contains("another one of the same name");
+        assertThat(fault.message()).contains("another group of the same name");
         assertThat(other.count(1)).isEqualTo(2);
         assertThat(other.group().status().fault()).isNull();
     }
