@@ -172,7 +172,7 @@ class EarlyChangeTest {
                                                         .addLearner("n3")
                                                         .build())))
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContaining("is a member already");
+                .hasMessageContaining("is already a member");
     }
 
     @Test
@@ -239,7 +239,7 @@ class EarlyChangeTest {
                                         group.changeMembers(
                                                 MembershipChange.builder().addVoter("n2").build())))
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContaining("no replica of n2")
+                .hasMessageContaining("no new replica on n2")
                 .hasMessageContaining("the deadline passed");
     }
 }

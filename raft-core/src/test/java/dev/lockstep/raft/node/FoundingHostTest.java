@@ -36,7 +36,7 @@ class FoundingHostTest {
             RaftGroup second = cluster.host("n1").open("sum", N1, new SumMachine());
             await().until(() -> second.status().fault() != null);
             assertThat(second.status().fault().code()).isEqualTo(Fault.Code.FOUNDING_WAITS);
-            assertThat(second.status().fault().message()).contains("until [n2] have said");
+            assertThat(second.status().fault().message()).contains("until [n2] confirm");
 
             RaftGroup again = cluster.host("n2").open("sum", N2, new SumMachine());
             await().until(() -> second.members() != null);
