@@ -61,10 +61,10 @@ final class MessageDispatcher {
         } else if (message instanceof EntryCopy copy) {
             state.repair.onCopy(copy);
         } else if (message instanceof RequestPreVote request) {
-            state.votes.onRequestPreVote(from, request);
+            state.votes(roles).onRequestPreVote(from, request);
         } else if (message instanceof RequestVote request
                 && request.term() >= state.terms.current()) {
-            if (state.votes.onRequestVote(from, request)) {
+            if (state.votes(roles).onRequestVote(from, request)) {
                 roles.current().onVoteGranted();
             }
         } else if (message.term() < state.terms.current()) {

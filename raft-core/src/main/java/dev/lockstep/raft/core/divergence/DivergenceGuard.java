@@ -5,7 +5,8 @@ import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.message.StateVerdict;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StateHash;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,7 @@ public final class DivergenceGuard {
 
     private final Environment env;
     private final RoleTransitions transitions;
-    private final ArrayDeque<StateHash> own = new ArrayDeque<>(1);
+    private List<StateHash> own = List.of();
 
     /** Whether this replica's hash differed from the majority's. */
     private boolean distrusted;
@@ -32,9 +33,12 @@ public final class DivergenceGuard {
     }
 
     public void hashed(StateHash hash) {
-        own.addLast(hash);
+        if (own.isEmpty()) {
+            own = new ArrayList<>(); // allocated on use, to keep idle groups small
+        }
+        own.add(hash);
         if (own.size() > KEPT) {
-            own.removeFirst();
+            own.remove(0);
         }
     }
 

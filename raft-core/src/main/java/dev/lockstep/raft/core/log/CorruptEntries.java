@@ -5,7 +5,10 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -24,15 +27,15 @@ public final class CorruptEntries {
     private final LogView log;
 
     /** The indexes for which no copy has arrived. There may be very many. */
-    private final TreeSet<Long> missing = new TreeSet<>();
+    private NavigableSet<Long> missing = Collections.emptyNavigableSet();
 
     /**
      * The sequence numbers of copies that are not durable yet, by index; about one round's worth.
      */
-    private final TreeMap<Long, Long> copied = new TreeMap<>();
+    private NavigableMap<Long, Long> copied = Collections.emptyNavigableMap();
 
     /** The copies not yet submitted to storage. */
-    private final List<Entry> copies = new ArrayList<>();
+    private List<Entry> copies = List.of();
 
     /** The sequence number of the last copy received. */
     private long lastReceived;
@@ -45,10 +48,10 @@ public final class CorruptEntries {
     public CorruptEntries(LogView log, RecoveredReplica recovered) {
         this.log = log;
         for (LogPosition position : recovered.damaged()) {
-            missing.add(position.index());
+            addMissing(position.index());
         }
         if (recovered.lacksState()) {
-            missing.add(FIRST_INDEX);
+            addMissing(FIRST_INDEX);
         }
         if (!missing.isEmpty()) {
             fault = recovered.damage();
@@ -76,6 +79,9 @@ public final class CorruptEntries {
     }
 
     void truncatedFrom(long index) {
+        if (!exist()) {
+            return;
+        }
         missing.tailSet(index, true).clear();
         copied.tailMap(index, true).clear();
         copies.removeIf(copy -> copy.index() >= index);
@@ -84,6 +90,9 @@ public final class CorruptEntries {
 
     /** Discards the corrupt entries that a snapshot now covers. */
     void forgetUpTo(long index) {
+        if (!exist()) {
+            return;
+        }
         missing.headSet(index, true).clear();
         copied.headMap(index, true).clear();
         copies.removeIf(copy -> copy.index() <= index);
@@ -107,6 +116,9 @@ public final class CorruptEntries {
 
     /** Marks the entries as missing again after storage rejected their copies. */
     public void copiesRefused() {
+        if (!exist()) {
+            return;
+        }
         copies.clear();
         missing.addAll(copied.keySet());
         copied.clear();
@@ -114,7 +126,7 @@ public final class CorruptEntries {
 
     /** Records a corrupt entry, and returns whether it is new. */
     public boolean add(long index, Fault why) {
-        if (copied.containsKey(index) || !missing.add(index)) {
+        if (copied.containsKey(index) || !addMissing(index)) {
             return false;
         }
         fault = fault == null ? why : fault;
@@ -158,16 +170,26 @@ public final class CorruptEntries {
      * Records that the copies up to a sequence number are durable; returns whether there were any.
      */
     public boolean copiesPersisted(long count) {
-        boolean any = copied.values().removeIf(copy -> copy <= count);
+        boolean any = exist() && copied.values().removeIf(copy -> copy <= count);
         endIfDone();
         return any;
     }
 
     /** Records that an entry was read successfully, and returns whether it was missing. */
     public boolean markReadable(long index) {
-        boolean wasMissing = missing.remove(index);
+        boolean wasMissing = exist() && missing.remove(index);
         endIfDone();
         return wasMissing;
+    }
+
+    /** Allocates the collections on first use, to keep healthy groups small. */
+    private boolean addMissing(long index) {
+        if (!exist()) {
+            missing = new TreeSet<>();
+            copied = new TreeMap<>();
+            copies = new ArrayList<>();
+        }
+        return missing.add(index);
     }
 
     private void endIfDone() {

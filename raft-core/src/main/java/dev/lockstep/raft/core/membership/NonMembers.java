@@ -3,6 +3,8 @@ package dev.lockstep.raft.core.membership;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import java.util.Collections;
+import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -11,11 +13,14 @@ import org.jspecify.annotations.Nullable;
  * class supplies its incarnation. A recorded replica may have become a member since.
  */
 public final class NonMembers {
-    private final TreeMap<NodeId, Heard> heard = new TreeMap<>();
+    private Map<NodeId, Heard> heard = Collections.emptyMap();
 
     private record Heard(ReplicaId replica, long heardNanos) {}
 
     public void heard(ReplicaId replica, long nowNanos) {
+        if (heard.isEmpty()) {
+            heard = new TreeMap<>(); // allocated on use, to keep idle groups small
+        }
         heard.put(replica.node(), new Heard(replica, nowNanos));
     }
 

@@ -53,7 +53,7 @@ public final class LogRepair {
     private int awaited;
 
     /** The requests of peers that wait for a load from disk. */
-    private final List<Wanted> wanted = new ArrayList<>();
+    private List<Wanted> wanted = List.of();
 
     private record Wanted(ReplicaId by, long index) {}
 
@@ -196,6 +196,9 @@ public final class LogRepair {
         } else if (log.caches(index)) {
             sendCopy(from, log.cached(index));
         } else if (wanted.size() < MAX_PEER_REQUESTS) {
+            if (wanted.isEmpty()) {
+                wanted = new ArrayList<>(); // allocated on use, to keep idle groups small
+            }
             wanted.add(new Wanted(from, index));
             outbox.add(new Effect.Load(index, 1));
         }

@@ -56,7 +56,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     private final LeaderLease leases;
     private final ReadHandler readHandler;
     private final LeaderTransferPolicy transferPolicy;
-    private final StateComparison comparison;
     private final WitnessReplication witnesses;
     private final Replicator replicator;
     private final LeaderQuiescence quiescence;
@@ -64,6 +63,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     private long uncommittedBytes;
     private long nextHeartbeatNanos;
     private @Nullable LeaderTransfer transfer;
+    private @Nullable StateComparison comparison;
 
     Leader(RaftState state, RoleManager roles) {
         super(state, roles);
@@ -90,13 +90,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                 new ReadHandler(state.terms, state.outbox, state.commits, followers, reads, leases);
         transferPolicy =
                 new LeaderTransferPolicy(state.env, state.health, state.commits, followers);
-        comparison =
-                new StateComparison(
-                        state.env,
-                        state.terms,
-                        state.outbox,
-                        state.configurations,
-                        state.divergence);
         witnesses =
                 new WitnessReplication(
                         state.env,
@@ -425,7 +418,21 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onStateHash(StateHash hash) {
-        comparison.report(state.env.self(), hash);
+        comparison().report(state.env.self(), hash);
+    }
+
+    /** Created on first use, to keep idle groups small. */
+    private StateComparison comparison() {
+        if (comparison == null) {
+            comparison =
+                    new StateComparison(
+                            state.env,
+                            state.terms,
+                            state.outbox,
+                            state.configurations,
+                            state.divergence);
+        }
+        return comparison;
     }
 
     // ---- replication ----
@@ -435,7 +442,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         if (message instanceof ForwardProposal forward) {
             onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
         } else if (message instanceof StateReport report) {
-            comparison.report(from, report.hash());
+            comparison().report(from, report.hash());
         } else if (message instanceof RequestReadIndex request) {
             onRead(new Ticket(from, request.id()), request.byLease());
         } else if (message instanceof AppendEntries

@@ -59,7 +59,6 @@ public final class RaftState {
     public final NonMembers nonMembers;
     public final MembershipNotifier notifier;
     public final DuplicateBootstrapDetector duplicates;
-    public final VoteHandler votes;
     public final DivergenceGuard divergence;
 
     RaftState(
@@ -149,22 +148,27 @@ public final class RaftState {
                         configurations,
                         nonMembers,
                         transitions);
-        votes =
-                new VoteHandler(
-                        env,
-                        terms,
-                        outbox,
-                        knownLeader,
-                        configurations,
-                        disk,
-                        promises,
-                        nonMembers,
-                        transitions);
         divergence = new DivergenceGuard(env, transitions);
     }
 
     /** Returns whether no snapshot is requested, being taken, being fetched or pending. */
     boolean snapshotsAreIdle() {
         return snapshots.isIdle() && snapshotTaker.isIdle() && snapshotFetcher.isIdle();
+    }
+
+    /**
+     * Creates a vote handler. It is stateless and rarely needed, so idle groups do not keep one.
+     */
+    public VoteHandler votes(RoleTransitions transitions) {
+        return new VoteHandler(
+                env,
+                terms,
+                outbox,
+                knownLeader,
+                configurations,
+                disk,
+                promises,
+                nonMembers,
+                transitions);
     }
 }

@@ -5,6 +5,8 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
+import java.util.Collections;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +23,7 @@ public final class Environment {
     private final RaftOptions options;
     private final SplittableRandom random;
     private final @Nullable LogPosition durableState;
-    private final TreeSet<NodeId> unreachable = new TreeSet<>();
+    private Set<NodeId> unreachable = Collections.emptySet();
     private long nowNanos;
     private long wallMillis;
 
@@ -81,10 +83,15 @@ public final class Environment {
     }
 
     public void connected(NodeId node) {
-        unreachable.remove(node);
+        if (unreachable.remove(node) && unreachable.isEmpty()) {
+            unreachable = Collections.emptySet();
+        }
     }
 
     public void disconnected(NodeId node) {
+        if (unreachable.isEmpty()) {
+            unreachable = new TreeSet<>(); // allocated on use, to keep idle groups small
+        }
         unreachable.add(node);
     }
 }
