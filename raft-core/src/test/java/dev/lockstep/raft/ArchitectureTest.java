@@ -19,26 +19,26 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Holds the rooms apart and the protocol pure, and shows that each rule notices when they are not.
+ * Checks the layering and the purity of the protocol, and that each rule can fail.
  */
 final class ArchitectureTest {
-    private static final String HOUSE = "dev.lockstep.raft";
-    private static final String FIXTURES = HOUSE + ".archfixtures.";
+    private static final String ROOT = "dev.lockstep.raft";
+    private static final String FIXTURES = ROOT + ".archfixtures.";
     private static final Pattern CULPRIT = Pattern.compile("<([a-z.]+\\.[A-Z]\\w*)");
 
     @TestFactory
-    Stream<DynamicTest> houseKeepsItsRules() {
-        JavaClasses house =
+    Stream<DynamicTest> moduleFollowsEveryRule() {
+        JavaClasses classes =
                 new ClassFileImporter()
                         .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-                        .importPackages(HOUSE);
-        assertThat(house).as("compiled classes of the module").isNotEmpty();
-        return new HouseRules(HOUSE)
+                        .importPackages(ROOT);
+        assertThat(classes).as("compiled classes of the module").isNotEmpty();
+        return new ArchitectureRules(ROOT)
                 .all().entrySet().stream()
                         .map(
                                 rule ->
                                         dynamicTest(
-                                                rule.getKey(), () -> rule.getValue().check(house)));
+                                                rule.getKey(), () -> rule.getValue().check(classes)));
     }
 
     /**
@@ -46,14 +46,14 @@ final class ArchitectureTest {
      */
     @TestFactory
     Stream<DynamicTest> everyRuleCanFail() {
-        return new HouseRules(HOUSE)
+        return new ArchitectureRules(ROOT)
                 .all().keySet().stream().map(name -> dynamicTest(name, () -> reportsBadOnly(name)));
     }
 
     private static void reportsBadOnly(String name) {
         String root = FIXTURES + name;
         JavaClasses fixtures = new ClassFileImporter().importPackages(root);
-        ArchRule rule = new HouseRules(root).all().get(name);
+        ArchRule rule = new ArchitectureRules(root).all().get(name);
         List<String> report = rule.evaluate(fixtures).getFailureReport().getDetails();
 
         Set<String> bad = new TreeSet<>();

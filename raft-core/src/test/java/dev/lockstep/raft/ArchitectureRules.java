@@ -35,12 +35,12 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The rules of the house, for the packages below a root: the real ones, or the small violating ones
+ * The architecture rules for the packages below a root: the real ones, or the small violating ones
  * in {@code archfixtures}, which show that each rule can fail.
  */
-final class HouseRules {
-    /** What each room may import, all the way down; {@code architecture.md} has the short form. */
-    private static final Map<String, List<String>> ROOMS = rooms();
+final class ArchitectureRules {
+    /** The layers that each layer may import. */
+    private static final Map<String, List<String>> LAYERS = layers();
 
     /** No thread, clock, I/O, lock, logger or unseeded random number in these. */
     private static final List<String> PURE =
@@ -50,29 +50,29 @@ final class HouseRules {
 
     private final String root;
 
-    HouseRules(String root) {
+    ArchitectureRules(String root) {
         this.root = root;
     }
 
-    private static Map<String, List<String>> rooms() {
-        Map<String, List<String>> rooms = new LinkedHashMap<>();
-        rooms.put("model", List.of());
-        rooms.put("message", List.of("model"));
-        rooms.put("quorum", List.of("model"));
-        rooms.put("core", List.of("quorum", "message", "model"));
-        rooms.put("applied", List.of("model"));
-        rooms.put("spi", List.of("message", "model"));
-        rooms.put("runtime", List.of("core", "applied", "spi", "quorum", "message", "model"));
-        rooms.put(
+    private static Map<String, List<String>> layers() {
+        Map<String, List<String>> layers = new LinkedHashMap<>();
+        layers.put("model", List.of());
+        layers.put("message", List.of("model"));
+        layers.put("quorum", List.of("model"));
+        layers.put("core", List.of("quorum", "message", "model"));
+        layers.put("applied", List.of("model"));
+        layers.put("spi", List.of("message", "model"));
+        layers.put("runtime", List.of("core", "applied", "spi", "quorum", "message", "model"));
+        layers.put(
                 "node", List.of("runtime", "core", "applied", "spi", "quorum", "message", "model"));
-        return rooms;
+        return layers;
     }
 
     /** Every rule by its name, which is also the name of its fixtures' package. */
     Map<String, ArchRule> all() {
         Map<String, ArchRule> rules = new LinkedHashMap<>();
-        rules.put("homeless", everyClassLivesInARoom());
-        rules.put("downwards", roomsImportDownwardsOnly());
+        rules.put("layers", everyClassLivesInALayer());
+        rules.put("downwards", layersImportDownwardsOnly());
         rules.put("cycles", slices().matching(root + ".(*)..").should().beFreeOfCycles());
         rules.put("dependencies", onlyTheJdkAndSlf4j());
         rules.put("logging", loggingStaysInRuntimeAndNode());
@@ -86,29 +86,29 @@ final class HouseRules {
         return rules;
     }
 
-    private ArchRule everyClassLivesInARoom() {
+    private ArchRule everyClassLivesInALayer() {
         return classes()
                 .that()
                 .resideInAPackage(root + "..")
                 .should()
-                .resideInAnyPackage(packagesOf(List.copyOf(ROOMS.keySet())));
+                .resideInAnyPackage(packagesOf(List.copyOf(LAYERS.keySet())));
     }
 
-    private ArchRule roomsImportDownwardsOnly() {
+    private ArchRule layersImportDownwardsOnly() {
         return CompositeArchRule.of(
-                ROOMS.entrySet().stream()
-                        .map(room -> importsOnly(room.getKey(), room.getValue()))
+                LAYERS.entrySet().stream()
+                        .map(layer -> importsOnly(layer.getKey(), layer.getValue()))
                         .toList());
     }
 
-    private ArchRule importsOnly(String room, List<String> below) {
+    private ArchRule importsOnly(String layer, List<String> below) {
         return classes()
                 .that()
-                .resideInAPackage(packageOf(room))
+                .resideInAPackage(packageOf(layer))
                 .should()
                 .onlyDependOnClassesThat(
                         resideOutsideOfPackage(root + "..")
-                                .or(resideInAnyPackage(packageOf(room)))
+                                .or(resideInAnyPackage(packageOf(layer)))
                                 .or(resideInAnyPackage(packagesOf(below))));
     }
 
@@ -173,7 +173,7 @@ final class HouseRules {
     }
 
     private ArchRule noInputOrOutput() {
-        // The name of a failure is not the act: an exception may be one of I/O.
+        // Referring to an I/O exception performs no I/O.
         var types =
                 resideInAnyPackage("java.io..", "java.net..")
                         .or(resideInAnyPackage("java.nio.file..", "java.nio.channels.."))
@@ -213,21 +213,21 @@ final class HouseRules {
     }
 
     private ArchRule never(
-            List<String> rooms,
+            List<String> layers,
             DescribedPredicate<JavaClass> types,
             DescribedPredicate<JavaAccess<?>> members) {
         return noClasses()
                 .that()
-                .resideInAnyPackage(packagesOf(rooms))
+                .resideInAnyPackage(packagesOf(layers))
                 .should(dependOnClassesThat(types).or(accessTargetWhere(members)));
     }
 
-    private String packageOf(String room) {
-        return root + "." + room + "..";
+    private String packageOf(String layer) {
+        return root + "." + layer + "..";
     }
 
-    private String[] packagesOf(List<String> rooms) {
-        return rooms.stream().map(this::packageOf).toArray(String[]::new);
+    private String[] packagesOf(List<String> layers) {
+        return layers.stream().map(this::packageOf).toArray(String[]::new);
     }
 
     private static DescribedPredicate<JavaClass> named(String... names) {

@@ -1,3 +1,0 @@
-package dev.lockstep.raft.archfixtures.homeless.model;
-
-final class FinePlace {}

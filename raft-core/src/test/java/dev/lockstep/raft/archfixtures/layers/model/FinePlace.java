@@ -1,0 +1,3 @@
+package dev.lockstep.raft.archfixtures.layers.model;
+
+final class FinePlace {}

@@ -1,0 +1,4 @@
+package dev.lockstep.raft.archfixtures.layers.unknown;
+
+/** Lives in no layer. */
+final class BadPlace {}
