@@ -39,6 +39,7 @@
         <module>examples</module>
         <module>raft-harness</module>
         <module>benchmarks</module>
+        <module>project-checks</module>
     </modules>
 
     <properties>
@@ -452,7 +453,7 @@
                     <version>${enforcer-plugin.version}</version>
                     <executions>
                         <execution>
-                            <id>enforce-house</id>
+                            <id>enforce-toolchain</id>
                             <goals>
                                 <goal>enforce</goal>
                             </goals>
