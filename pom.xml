@@ -228,7 +228,7 @@
         </dependencies>
     </dependencyManagement>
 
-    <!-- What every module is written and tested with; none of it reaches a user's class path. -->
+    <!-- Used by every module; none of these reaches an application's class path. -->
     <dependencies>
         <dependency>
             <groupId>org.jspecify</groupId>
@@ -352,7 +352,7 @@
                     </configuration>
                 </plugin>
                 <plugin>
-                    <!-- *IT classes: whatever starts processes. They run once the jars are there. -->
+                    <!-- *IT classes start processes, so they run after packaging. -->
                     <groupId>org.apache.maven.plugins</groupId>
                     <artifactId>maven-failsafe-plugin</artifactId>
                     <version>${surefire-plugin.version}</version>
@@ -533,7 +533,7 @@
                                     <configuration>
                                         <compilerArgs combine.children="append">
                                             <arg>${errorprone.main}</arg>
-                                            <!-- Broken Javadoc is an error; what deserves some is for people to judge. -->
+                                            <!-- Broken Javadoc is an error; missing Javadoc is not. -->
                                             <arg>-Xdoclint:all,-missing</arg>
                                         </compilerArgs>
                                     </configuration>
@@ -587,7 +587,7 @@
             </properties>
         </profile>
         <profile>
-            <!-- What a release adds for each published artifact: its sources and its Javadoc. -->
+            <!-- Adds source and Javadoc jars. -->
             <id>release</id>
             <build>
                 <plugins>

@@ -7,7 +7,7 @@
             <pattern>%d{HH:mm:ss.SSS} %-5level [%thread] %logger{24} - %msg%n</pattern>
         </encoder>
     </appender>
-    <!-- Its tests damage logs by the thousand, and each damage is told. -->
+    <!-- The storage tests corrupt thousands of logs, and each corruption is logged. -->
     <logger name="dev.lockstep.raft.storage" level="${lockstep.log:-OFF}"/>
     <root level="${lockstep.log:-WARN}">
         <appender-ref ref="stderr"/>

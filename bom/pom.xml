@@ -4,7 +4,7 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
     <modelVersion>4.0.0</modelVersion>
 
-    <!-- No parent: whoever imports this gets the versions of Lockstep's artifacts and of nothing else. -->
+    <!-- No parent, so that importing this BOM manages only Lockstep's artifacts. -->
     <groupId>dev.lockstep</groupId>
     <artifactId>lockstep-bom</artifactId>
     <version>0.1.0-SNAPSHOT</version>

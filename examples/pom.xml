@@ -31,7 +31,7 @@
     <build>
         <plugins>
             <plugin>
-                <!-- What examples/run, examples/kv/server and examples/kv/demo run: target/lib beside what was compiled. -->
+                <!-- Copies the class path of the launch scripts to target/lib. -->
                 <groupId>org.apache.maven.plugins</groupId>
                 <artifactId>maven-dependency-plugin</artifactId>
                 <executions>

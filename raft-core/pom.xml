@@ -40,7 +40,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- All that a user of this artifact gets onto the class path; a longer list needs an issue. -->
+                                <!-- Everything that this artifact may put on an application's class path. -->
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>*</exclude>
@@ -61,7 +61,7 @@
 
     <profiles>
         <profile>
-            <!-- Changes the protocol's bytecode in thousands of small ways and demands that tests notice; see docs/testing.md. -->
+            <!-- Mutation testing; see docs/internals/testing.md. -->
             <id>pit</id>
             <build>
                 <plugins>
@@ -85,7 +85,7 @@
                                 <param>dev.lockstep.raft.core.*</param>
                                 <param>dev.lockstep.raft.quorum.*</param>
                             </targetTests>
-                            <!-- The random worlds take too long to be run thousands of times; what only they notice survives here. -->
+                            <!-- The randomized tests are too slow to run for every mutation. -->
                             <excludedTestClasses>
                                 <param>dev.lockstep.raft.core.CoreClusterTest</param>
                             </excludedTestClasses>

@@ -49,7 +49,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- What it asks for itself; what Micrometer brings along is Micrometer's to choose. A longer list needs an issue. -->
+                                <!-- Direct dependencies only: Micrometer chooses its own. -->
                                 <bannedDependencies>
                                     <searchTransitive>false</searchTransitive>
                                     <excludes>

@@ -54,7 +54,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- All that a user of this artifact gets onto the class path; a longer list needs an issue. -->
+                                <!-- Everything that this artifact may put on an application's class path. -->
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>*</exclude>

@@ -35,7 +35,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- All that a user of this artifact gets onto the class path; a longer list needs an issue. -->
+                                <!-- Everything that this artifact may put on an application's class path. -->
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>*</exclude>
@@ -57,7 +57,7 @@
 
     <profiles>
         <profile>
-            <!-- Changes the bytecode in thousands of small ways and demands that tests notice; see docs/internals/testing.md. -->
+            <!-- Mutation testing; see docs/internals/testing.md. -->
             <id>pit</id>
             <build>
                 <plugins>

@@ -34,7 +34,7 @@
             <artifactId>raft-transport-netty</artifactId>
         </dependency>
         <dependency>
-            <!-- Optional: only who uses the JUnit extension needs it, and has it. -->
+            <!-- Optional: only the JUnit extension needs it. -->
             <groupId>org.junit.jupiter</groupId>
             <artifactId>junit-jupiter-api</artifactId>
             <scope>compile</scope>
@@ -66,7 +66,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- All that a user of this artifact gets onto the class path; a longer list needs an issue. -->
+                                <!-- Everything that this artifact may put on an application's class path. -->
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>*</exclude>

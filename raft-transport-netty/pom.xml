@@ -16,7 +16,7 @@
     <description>Peer connections over TCP with Netty, and the protobuf wire format.</description>
 
     <properties>
-        <!-- Tests bind ports again that they have let go. -->
+        <!-- Tests release ports and bind them again. -->
         <lockstep.forks>1</lockstep.forks>
         <!-- Generated code runs only on runtimes at least as new as protoc. -->
         <protoc.version>3.25.0</protoc.version>
@@ -135,7 +135,7 @@
                         </goals>
                         <configuration>
                             <rules>
-                                <!-- All that a user of this artifact gets onto the class path; a longer list needs an issue. -->
+                                <!-- Everything that this artifact may put on an application's class path. -->
                                 <bannedDependencies>
                                     <excludes>
                                         <exclude>*</exclude>
@@ -170,7 +170,7 @@
                         <id>default-compile</id>
                         <configuration>
                             <compilerArgs combine.children="append">
-                                <!-- What protoc writes is not ours to document. -->
+                                <!-- Generated code is not checked. -->
                                 <arg>-Xdoclint/package:-dev.lockstep.raft.transport.netty.wire</arg>
                                 <!-- JSpecify annotates the API, but applications do not need it. -->
                                 <arg>-Xlint:-exports</arg>

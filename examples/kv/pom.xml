@@ -16,7 +16,7 @@
     <description>A replicated key-value server that speaks the Redis protocol.</description>
 
     <properties>
-        <!-- Tests look for free ports and let them go before the servers take them. -->
+        <!-- Tests release the free ports that they find before the servers bind them. -->
         <lockstep.forks>1</lockstep.forks>
     </properties>
 

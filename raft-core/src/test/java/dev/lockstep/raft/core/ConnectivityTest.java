@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Which directed graphs of who reaches whom always elect a leader that can commit, whoever led
- * before and whoever holds the freshest log. {@code docs/guarantees.md} states what is found here.
+ * before and whoever holds the freshest log. {@code docs/reference/guarantees.md} states what is found here.
  */
 class ConnectivityTest {
     private static final long E = GraphWorld.ELECTION_NANOS;

@@ -27,9 +27,11 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Some hundred groups on three hosts: they sleep, and wake on use or when their leader is lost. */
+@Tag("slow")
 class ManyGroupsTest {
     private static final int GROUPS = 300;
     private static final RaftOptions OPTIONS =

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * {@code -Dlockstep.seed=S} where.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS) // each wait has a bound of its own
-@Tag("slow")
+@Tag("long")
 class DamagedFilesIT {
     private static final long SEED = Long.getLong("lockstep.seed", 1);
     private static final int DAMAGES =

@@ -39,7 +39,7 @@ record FileDamage(Path file, Harm harm) {
 
     /**
      * A last segment that is gone leaves a log that ends where the one before does: nobody can
-     * tell, unless it was blank (docs/disk-format.md).
+     * tell, unless it was blank (docs/internals/disk-format.md).
      */
     private boolean leavesATrace(List<Path> files) throws IOException {
         boolean isLast =

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What a host's directory holds, as docs/disk-format.md lists it. */
+/** What a host's directory holds, as docs/internals/disk-format.md lists it. */
 enum FileKind {
     IDENTITY("identity"),
     LOCK("lock"),

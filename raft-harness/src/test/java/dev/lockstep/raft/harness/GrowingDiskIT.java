@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A server whose file system really is full, and then is enlarged under it. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 class GrowingDiskIT {
     private static final int MEBIBYTES = 24;
     private static final long WRITES = 50;

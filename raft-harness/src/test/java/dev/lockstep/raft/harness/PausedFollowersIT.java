@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Followers that stand still, and then are all that is left. */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 class PausedFollowersIT {
     private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(20);
     private static final long WRITES = 50;

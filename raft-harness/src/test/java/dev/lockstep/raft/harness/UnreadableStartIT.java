@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A disk that doesn't read one of a directory's files when its node starts, and then does. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 class UnreadableStartIT {
     private static final long WRITES = 50;
     private static final String READS = "pread64";

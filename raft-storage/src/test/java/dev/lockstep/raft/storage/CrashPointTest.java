@@ -44,6 +44,7 @@ class CrashPointTest {
     }
 
     @Test
+    @Tag("long")
     void crashWhileReopeningIsSurvivedToo() throws IOException {
         CrashDisk whole = new CrashDisk();
         workload(whole, new LogModel());

@@ -20,10 +20,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What whoever runs a cluster does, by Redis commands, on nodes with real disks and sockets. */
+@Tag("slow")
 class ClusterLifecycleTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final List<NodeId> FOUNDERS =

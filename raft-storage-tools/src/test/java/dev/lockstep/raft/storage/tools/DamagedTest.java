@@ -34,10 +34,12 @@ import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What damage costs is what a host's own recovery says that it costs, group by group. */
+@Tag("slow")
 class DamagedTest {
     private static final List<String> GROUPS = List.of("first", "second");
 

@@ -199,7 +199,7 @@ class RestoreTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aBackupThatIsDamagedAnywhereIsRefusedAndNothingIsMade() throws Exception {
         backupOfALogOnly();
         byte[] whole = Files.readAllBytes(at("backup"));

@@ -6,6 +6,7 @@ import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Random histories: small ones against the definition itself, large ones against the clock. */
@@ -23,6 +24,7 @@ class CheckerAgreementTest {
     }
 
     @Test
+    @Tag("slow")
     void decidesThousandsOfConcurrentOperationsOnOneKeyInSeconds() {
         for (int seed = 0; seed < 3; seed++) {
             List<Operation<RegisterModel.Call, RegisterModel.Answer>> good =

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
 class ExplorerTest {
     /** Nothing but what is on its way already. */
     private static final Bounds NO_EVENTS = new Bounds(5, 8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
@@ -64,7 +65,6 @@ class ExplorerTest {
      */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    @Tag("slow")
     void statesThatCountAsOneBehaveAsOne(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         Model scene = seed % 2 == 0 ? Model.FOUR_SERVERS_CHANGE : Model.THREE_SERVERS;

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Fuzzes each decoder with coverage guidance in a separate process; {@code raft-testkit/fuzz} runs
  * longer. A failing input is printed in Base64 and belongs in {@link FuzzRegressionTest}.
  */
-@Tag("slow")
+@Tag("long")
 class FuzzIT {
     /** Seconds per target; 0 to run {@link #LEAST_LOG_RUNS} or {@link #LEAST_RUNS} inputs. */
     private static final int SECONDS =

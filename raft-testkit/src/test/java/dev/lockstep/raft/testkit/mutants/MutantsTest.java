@@ -53,7 +53,7 @@ class MutantsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aMutantChosenBySeedIsCaught(@TempDir Path folder) throws Exception {
         long seed = Long.getLong("lockstep.seed", 1);
         System.out.println("mutant of -Dlockstep.seed=" + seed);

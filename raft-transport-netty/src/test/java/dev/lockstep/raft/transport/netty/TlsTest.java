@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(
         value = SslProvider.class,
         names = {"JDK", "OPENSSL"})
+@Tag("slow")
 class TlsTest extends LeakChecked {
     @TempDir private Path folder;
     @Parameter private SslProvider provider;
@@ -153,7 +154,6 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void anExpiredCertificateIsRefusedAndItsSuccessorTakenWithoutARestart() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1"));
         TlsOptions expired =
@@ -178,7 +178,6 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void certificatesAreExchangedWhileTrafficFlowsAndNobodyIsDisconnected() throws Exception {
         TlsOptions options = authority.issue("n1");
         TestHost n1 = start("n1", options);
@@ -256,7 +255,6 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void aCertificateOfTheFutureIsTakenOnceItIsValid() throws Exception {
         TestHost n1 = start("n1", authority.issue("n1").withReloadInterval(Duration.ofMillis(10)));
         Instant before = n1.transport.certificateExpiry();
@@ -299,7 +297,7 @@ class TlsTest extends LeakChecked {
 
     /** One in some dozens kept a buffer for good. */
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aHostThatClosesInTheMiddleOfAHandshakeLeaksNothing() throws Exception {
         for (int i = 0; i < 20; i++) {
             TestHost n1 = start("n1", authority.issue("n1"));

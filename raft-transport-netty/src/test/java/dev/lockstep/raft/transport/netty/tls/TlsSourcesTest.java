@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
@@ -151,6 +152,7 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void reloadsPkcs12FilesAndKeyStores() throws Exception {
         KeyStore store = emptyStore();
         put(store, "n1", leaf, ca);
@@ -210,6 +212,7 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
+    @Tag("slow")
     void reloadKeepsTheCertificateWhenPeersWouldRefuseTheNewOne() throws Exception {
         TlsManager tls = start(pem(leaf));
         pem(ca.issue("n1", "EC", KeyPurposeId.id_kp_serverAuth));
@@ -245,6 +248,7 @@ class TlsSourcesTest extends LeakChecked {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
+    @Tag("slow")
     void rotatesTheCa(boolean withOverlap) throws Exception {
         TlsManager tls = start(pem(leaf));
         String old = ca.pem();
