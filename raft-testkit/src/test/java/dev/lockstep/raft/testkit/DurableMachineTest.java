@@ -322,7 +322,7 @@ class DurableMachineTest {
                     .failsWithin(Duration.ofSeconds(60))
                     .withThrowableThat()
                     .withCauseInstanceOf(NotDone.class)
-                    .withMessageContaining("begun anew");
+                    .withMessageContaining("was reset");
             stop("n1");
         }
         try (FileMachine left = new FileMachine(directory.resolve("n1.db"))) {

@@ -194,9 +194,9 @@ class RevertedDirectoryTest {
         for (Running each : List.of(a, b)) {
             each.awaitRefusal(
                     Fault.Code.LOG_REVERTED,
-                    "node b comes in boot 2",
+                    "node b connected with boot 2",
                     "boot 3 was seen",
-                    "Stop it");
+                    "Stop the node");
             each.assertNothingTaken();
         }
         stop(b);
@@ -204,8 +204,8 @@ class RevertedDirectoryTest {
         Running later = start("b");
         later.awaitRefusal(
                 Fault.Code.LOG_REVERTED,
-                "node b comes in boot 4",
-                "boot 3 was seen with another past");
+                "node b connected with boot 4",
+                "boot 3 was seen with a different history");
         later.assertNothingTaken();
         stop(later);
         swap("copy1", "right");
@@ -234,7 +234,8 @@ class RevertedDirectoryTest {
         assertThat(add(right)).isEqualTo(4);
         Running copy = start("b", root.resolve("copy2"), List.of(peers.get(0), elsewhere));
         for (Running each : List.of(a, copy)) {
-            each.awaitRefusal(Fault.Code.LOG_REVERTED, "node b comes in boot 3", "boot 4 was seen");
+            each.awaitRefusal(
+                    Fault.Code.LOG_REVERTED, "node b connected with boot 3", "boot 4 was seen");
         }
         assertThat(add(right)).isEqualTo(5);
         assertThat(add(a)).isEqualTo(6);
