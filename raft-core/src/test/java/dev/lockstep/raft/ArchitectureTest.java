@@ -18,9 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * Checks the layering and the purity of the protocol, and that each rule can fail.
- */
+/** Checks the layering and the purity of the protocol, and that each rule can fail. */
 final class ArchitectureTest {
     private static final String ROOT = "dev.lockstep.raft";
     private static final String FIXTURES = ROOT + ".archfixtures.";
@@ -38,7 +36,8 @@ final class ArchitectureTest {
                         .map(
                                 rule ->
                                         dynamicTest(
-                                                rule.getKey(), () -> rule.getValue().check(classes)));
+                                                rule.getKey(),
+                                                () -> rule.getValue().check(classes)));
     }
 
     /**

@@ -147,7 +147,7 @@ public final class HostGroups {
                         "group " + group + " is being removed from this host");
             }
             seed = random.nextLong();
-            assignment = placement.acquire(group);
+            assignment = placement.assign(group);
             // Request IDs start at a random value, so that a reply sent to an earlier process
             // matches no request of this one.
             handle =
@@ -193,7 +193,7 @@ public final class HostGroups {
                     new GroupRemoval(
                             group, evenIfMember, store, writer, callbacks, () -> removed(group));
             removing.put(group, removal);
-            assignment = placement.acquire(group);
+            assignment = placement.assign(group);
         }
         CompletableFuture<Void> stopped =
                 closing == null

@@ -62,7 +62,7 @@ final class LoopPlacement {
     }
 
     /** Returns the group's loops, assigning them if necessary. {@link #release} must follow. */
-    synchronized Assignment acquire(GroupId group) {
+    synchronized Assignment assign(GroupId group) {
         Assignment assignment = assignments.get(group);
         if (assignment == null) {
             assignment =

@@ -9,8 +9,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Which directed graphs of who reaches whom always elect a leader that can commit, whoever led
- * before and whoever holds the freshest log. {@code docs/reference/guarantees.md} states what is found here.
+ * Checks which directed connectivity graphs always elect a leader that can commit, for every
+ * previous leader and every holder of the freshest log. {@code docs/reference/guarantees.md} states
+ * the results.
  */
 class ConnectivityTest {
     private static final long E = GraphWorld.ELECTION_NANOS;

@@ -27,32 +27,32 @@ class LoopPlacementTest {
 
     @Test
     void groupsAreSpreadOverTheLoops() {
-        assertThat(placement.acquire(ONE).apply.scheduler().loop()).isSameAs(first);
-        assertThat(placement.acquire(GroupId.of("two")).apply.scheduler().loop()).isSameAs(second);
-        assertThat(placement.acquire(GroupId.of("three")).apply.scheduler().loop()).isSameAs(first);
-        assertThat(placement.acquire(ONE).host).isSameAs(hosts.get(0));
-        assertThat(placement.acquire(GroupId.of("two")).host).isSameAs(hosts.get(1));
+        assertThat(placement.assign(ONE).apply.scheduler().loop()).isSameAs(first);
+        assertThat(placement.assign(GroupId.of("two")).apply.scheduler().loop()).isSameAs(second);
+        assertThat(placement.assign(GroupId.of("three")).apply.scheduler().loop()).isSameAs(first);
+        assertThat(placement.assign(ONE).host).isSameAs(hosts.get(0));
+        assertThat(placement.assign(GroupId.of("two")).host).isSameAs(hosts.get(1));
     }
 
     @Test
     void groupKeepsItsLoopsWhileWorkIsQueued() {
-        placement.acquire(ONE);
+        placement.assign(ONE);
         placement.release(ONE, new CompletableFuture<>());
-        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+        assertThat(placement.assign(ONE).apply.scheduler().loop())
                 .as("its loop hasn't come so far")
                 .isSameAs(first);
         first.runAll();
         snapshots.runAll();
-        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+        assertThat(placement.assign(ONE).apply.scheduler().loop())
                 .as("it is open again")
                 .isSameAs(first);
-        placement.acquire(ONE).snapshot.execute(() -> {});
+        placement.assign(ONE).snapshot.execute(() -> {});
         CompletableFuture<Void> idle = new CompletableFuture<>();
         for (int i = 0; i < 3; i++) {
             placement.release(ONE, idle);
         }
         first.runAll();
-        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+        assertThat(placement.assign(ONE).apply.scheduler().loop())
                 .as("a snapshot waits")
                 .isSameAs(first);
         assertThat(idle).isNotDone();
@@ -60,7 +60,7 @@ class LoopPlacementTest {
         first.runAll();
         snapshots.runAll();
         assertThat(idle).isCompleted();
-        assertThat(placement.acquire(ONE).apply.scheduler().loop())
+        assertThat(placement.assign(ONE).apply.scheduler().loop())
                 .as("nothing is known of it")
                 .isSameAs(second);
     }

@@ -138,7 +138,8 @@ public final class DurableStateOpener {
                                     + ". The log has reverted to an older state, so this "
                                     + "replica may have lost votes or acknowledged entries. "
                                     + "Nothing was changed, and the replica was not started. "
-                                    + "Restore the newest directory, or remove this node from "
+                                    + "Restart with the directory that this node last used, "
+                                    + "never a backup of it. Otherwise remove this node from "
                                     + "the group and add it again with an empty directory and "
                                     + "an empty store."));
         }
