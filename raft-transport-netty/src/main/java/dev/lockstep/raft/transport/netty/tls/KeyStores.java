@@ -78,7 +78,8 @@ final class KeyStores {
                 throw new GeneralSecurityException(
                         "it holds several private keys, "
                                 + aliases
-                                + ". Select one by its key alias (TlsOptions.withKeyAlias)");
+                                + ". Select one by its key alias"
+                                + " (tls.key-alias or TlsOptions.withKeyAlias)");
             }
             return aliases.get(0);
         }

@@ -269,7 +269,7 @@ public final class TlsManager {
                                 + ". If an alert was received, check the certificate, protocols"
                                 + " and ciphers of "
                                 + self
-                                + ".");
+                                + ", and the CAs that the peer trusts.");
     }
 
     public static Fault fault(String text) {
