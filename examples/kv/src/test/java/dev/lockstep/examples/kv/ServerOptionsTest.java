@@ -36,7 +36,7 @@ class ServerOptionsTest {
                 "--http-port=0",
                 "--http-bind=no such host");
         assertRefuses(2, "electionTimeout", with("--election-timeout=1"));
-        assertRefuses(2, "cluster id may hold", with("--cluster=a b"));
+        assertRefuses(2, "cluster id may contain only", with("--cluster=a b"));
         assertRefuses(2, "the segment size must be a multiple of", with("--segment-bytes=1"));
         assertRefuses(2, "snapshotBytes", with("--snapshot-bytes=0"));
         assertRefuses(
