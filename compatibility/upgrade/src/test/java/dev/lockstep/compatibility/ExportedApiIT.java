@@ -14,6 +14,9 @@ import java.lang.module.ModuleFinder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import javassist.CtClass;
+import javassist.Modifier;
+import javassist.NotFoundException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -37,7 +40,14 @@ class ExportedApiIT {
         assertThat(after.name()).isEqualTo(before.name());
         assertThat(exports(after)).containsAll(exports(before));
 
-        List<JApiClass> classes = compare(artifact, exports(before), released, current);
+        List<JApiClass> classes =
+                compare(artifact, exports(before), released, current).stream()
+                        .filter(
+                                type ->
+                                        type.getOldClass()
+                                                .map(ExportedApiIT::isAccessible)
+                                                .orElse(false))
+                        .toList();
 
         assertThat(classes).isNotEmpty();
         assertThat(classes)
@@ -61,6 +71,17 @@ class ExportedApiIT {
                 .compare(
                         new JApiCmpArchive(released.jar(artifact).toFile(), "released"),
                         new JApiCmpArchive(current.jar(artifact).toFile(), "current"));
+    }
+
+    /** A member of a package-private interface is marked public, but no application can name it. */
+    private static boolean isAccessible(CtClass type) {
+        try {
+            CtClass outer = type.getDeclaringClass();
+            return (type.getModifiers() & (Modifier.PUBLIC | Modifier.PROTECTED)) != 0
+                    && (outer == null || isAccessible(outer));
+        } catch (NotFoundException e) {
+            throw new AssertionError(e);
+        }
     }
 
     private static String report(List<JApiClass> classes) {

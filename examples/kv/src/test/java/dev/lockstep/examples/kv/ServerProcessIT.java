@@ -83,7 +83,7 @@ class ServerProcessIT {
         connect().close();
         assertThat(failureOf(options())).contains("DIRECTORY_LOCKED");
         assertThat(failureOf(options("--data=" + directory.resolve("other"))))
-                .contains("cannot listen");
+                .contains("can't listen");
         assertThat(failureOf(options("--data=/proc/nowhere"))).contains("/proc/nowhere");
     }
 
