@@ -139,7 +139,7 @@ class ConnectivityTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void graphsOfFiveWithAFreshHubElectWithinFourElectionTimeouts() {
         SplittableRandom random = new SplittableRandom(5);
         for (int i = 0; i < 3_000; i++) {

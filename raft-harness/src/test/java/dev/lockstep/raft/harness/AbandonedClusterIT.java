@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Servers don't outlive the process that started them, however it ends. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 class AbandonedClusterIT {
     private static final Path DIRECTORY = Path.of("target", "clusters", "AbandonedClusterIT");
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A node whose files are damaged while it is down. */
-@Tag("slow")
+@Tag("long")
 class DamagedNodeIT {
     @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
 

@@ -28,7 +28,7 @@ import redis.clients.jedis.exceptions.JedisDataException;
  */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
-@Tag("slow")
+@Tag("long")
 class FullDiskIT {
     private static final long WRITES = 50;
 

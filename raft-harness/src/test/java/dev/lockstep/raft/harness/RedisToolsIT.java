@@ -40,6 +40,7 @@ class RedisToolsIT {
     }
 
     @Test
+    @Tag("long")
     void redisBenchmarkWorksAgainstEveryNode() throws Exception {
         for (ServerNode node : extension.cluster().nodes()) {
             String printed =

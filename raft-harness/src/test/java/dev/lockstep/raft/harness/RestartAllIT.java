@@ -4,11 +4,13 @@ import dev.lockstep.raft.harness.check.ClusterCheck;
 import dev.lockstep.raft.harness.process.ServerCluster;
 import dev.lockstep.raft.harness.workload.Load;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
+@Tag("slow")
 class RestartAllIT {
     private static final int CLIENTS_PER_NODE = 2;
     private static final long WRITES = 100;

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** A disk that doesn't read for a while, as far as the system calls of a real process tell. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
-@Tag("slow")
+@Tag("long")
 class UnreadableDiskIT {
     private static final long WRITES = 50;
     private static final String READS = "pread64";

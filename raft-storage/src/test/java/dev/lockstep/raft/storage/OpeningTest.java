@@ -116,7 +116,7 @@ class OpeningTest {
 
     /** So much is to be said of the groups that their checkpoint has a second batch. */
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aFailedOpenGivesTheDirectoryUpOnlyWhenNothingIsMadeInItAnyMore() throws Exception {
         List<ReplicaId> voters = new ArrayList<>();
         for (int i = 0; i < 200; i++) {

@@ -85,6 +85,7 @@ class SnapshotCrashTest {
      * What a first crash left may have to be mended at the open, and that may be cut short, too.
      */
     @Test
+    @Tag("long")
     void aCrashWhileReopeningAfterASnapshotIsSurvivedToo() throws IOException {
         CrashDisk whole = new CrashDisk();
         workload(whole);

@@ -91,7 +91,7 @@ class SimulationOfTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void detectsStateThatDisagreesWithResults() {
         SimulationOf simulation =
                 adding(
@@ -110,7 +110,7 @@ class SimulationOfTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void modelDetectsWrongResults() {
         Model<Long, Payload, Payload> sum =
                 new Model<>() {
@@ -147,7 +147,7 @@ class SimulationOfTest {
 
     /** The state machine returns different results after a restart, so one kill suffices. */
     @Test
-    @Tag("slow")
+    @Tag("long")
     void aFailureIsShrunkToTheFaultsThatItNeeds() {
         int[] starts = new int[1];
         RaftSimulation simulation =

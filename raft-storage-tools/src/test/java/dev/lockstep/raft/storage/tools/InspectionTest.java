@@ -161,7 +161,7 @@ class InspectionTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void peerBootRecordsAreShownAndVerified() throws Exception {
         HostIdentity peer =
                 new HostIdentity(

@@ -40,6 +40,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource(
         value = SslProvider.class,
         names = {"JDK", "OPENSSL"})
+@Tag("slow")
 class TlsSourcesTest extends LeakChecked {
     private static final char[] PASSWORD = "s3cret-word".toCharArray();
 
@@ -152,7 +153,6 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void reloadsPkcs12FilesAndKeyStores() throws Exception {
         KeyStore store = emptyStore();
         put(store, "n1", leaf, ca);
@@ -212,7 +212,6 @@ class TlsSourcesTest extends LeakChecked {
     }
 
     @Test
-    @Tag("slow")
     void reloadKeepsTheCertificateWhenPeersWouldRefuseTheNewOne() throws Exception {
         TlsManager tls = start(pem(leaf));
         pem(ca.issue("n1", "EC", KeyPurposeId.id_kp_serverAuth));
@@ -248,7 +247,6 @@ class TlsSourcesTest extends LeakChecked {
 
     @ParameterizedTest
     @CsvSource({"true", "false"})
-    @Tag("slow")
     void rotatesTheCa(boolean withOverlap) throws Exception {
         TlsManager tls = start(pem(leaf));
         String old = ca.pem();
