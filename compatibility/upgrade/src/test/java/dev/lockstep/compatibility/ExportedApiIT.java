@@ -8,6 +8,7 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
 import japicmp.filter.JavadocLikePackageFilter;
 import japicmp.model.JApiClass;
+import japicmp.output.OutputFilter;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
@@ -17,6 +18,7 @@ import java.util.List;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,14 +42,7 @@ class ExportedApiIT {
         assertThat(after.name()).isEqualTo(before.name());
         assertThat(exports(after)).containsAll(exports(before));
 
-        List<JApiClass> classes =
-                compare(artifact, exports(before), released, current).stream()
-                        .filter(
-                                type ->
-                                        type.getOldClass()
-                                                .map(ExportedApiIT::isAccessible)
-                                                .orElse(false))
-                        .toList();
+        List<JApiClass> classes = compare(artifact, exports(before), released, current);
 
         assertThat(classes).isNotEmpty();
         assertThat(classes)
@@ -55,22 +50,37 @@ class ExportedApiIT {
                 .allMatch(type -> type.isBinaryCompatible() && type.isSourceCompatible());
     }
 
+    /** In the reverse direction, every method added since the release is a removed one. */
+    @Test
+    void removedMethodIsDetected() throws Exception {
+        List<String> packages = List.of("dev.lockstep.raft.node");
+        assertThat(report(compare("raft-core", packages, Version.current(), Version.released())))
+                .containsPattern("REMOVED METHOD: .* groupOptions\\(");
+    }
+
     private static List<JApiClass> compare(
-            String artifact, List<String> packages, Version released, Version current) {
+            String artifact, List<String> packages, Version from, Version to) {
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
         List<String> oldClassPath = new ArrayList<>();
-        released.jars().forEach(jar -> oldClassPath.add(jar.toString()));
-        oldClassPath.add(current.jar("junit-jupiter-api").toString()); // optional in the testkit
+        from.jars().forEach(jar -> oldClassPath.add(jar.toString()));
+        // JUnit is an optional dependency of the testkit.
+        oldClassPath.add(Version.current().jar("junit-jupiter-api").toString());
         options.setOldClassPath(oldClassPath);
-        options.setNewClassPath(current.jars().stream().map(Path::toString).toList());
+        options.setNewClassPath(to.jars().stream().map(Path::toString).toList());
         for (String name : packages) {
             options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true));
         }
-        return new JarArchiveComparator(options)
-                .compare(
-                        new JApiCmpArchive(released.jar(artifact).toFile(), "released"),
-                        new JApiCmpArchive(current.jar(artifact).toFile(), "current"));
+        List<JApiClass> classes =
+                new JarArchiveComparator(options)
+                        .compare(
+                                new JApiCmpArchive(from.jar(artifact).toFile(), "old"),
+                                new JApiCmpArchive(to.jar(artifact).toFile(), "new"));
+        // Drops private and package-private members, as japicmp's command line does.
+        new OutputFilter(Options.newDefault()).filter(classes);
+        classes.removeIf(
+                type -> !type.getOldClass().map(ExportedApiIT::isAccessible).orElse(false));
+        return classes;
     }
 
     /** A member of a package-private interface is marked public, but no application can name it. */
