@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,11 @@ interface Environment {
     boolean waitUntil(BooleanSupplier done, Duration timeout);
 
     void pass(Duration time);
+
+    /** Returns a function that blocks the state machine that calls it. */
+    default Consumer<Duration> sleeper() {
+        return this::pass;
+    }
 
     /** Waits for any future, whether or not it came from the cluster. */
     <T> T join(CompletableFuture<T> future);

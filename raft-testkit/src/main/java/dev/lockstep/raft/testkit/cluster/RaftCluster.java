@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -295,6 +296,16 @@ public final class RaftCluster implements AutoCloseable {
     /** Sleeps for the given duration, or advances virtual time by it in a simulated cluster. */
     public void pass(Duration time) {
         environment.pass(time);
+    }
+
+    /**
+     * Returns a function with which a state machine simulates slow work in {@code apply}, {@code
+     * query}, {@code snapshot}, {@code writeTo} or {@code restore}. It blocks the caller for the
+     * given duration, in virtual time in a simulated cluster, while the rest of the host keeps
+     * running. Obtain it before opening the group.
+     */
+    public Consumer<Duration> sleeper() {
+        return environment.sleeper();
     }
 
     /**

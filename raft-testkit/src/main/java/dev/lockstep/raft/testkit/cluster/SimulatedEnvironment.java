@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -195,6 +196,12 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public void pass(Duration length) {
         boolean unusedNever = thread.passUntil(() -> false, length.toNanos());
+    }
+
+    @Override
+    public Consumer<Duration> sleeper() {
+        time.allowSleep();
+        return duration -> time.sleep(duration.toNanos());
     }
 
     @Override

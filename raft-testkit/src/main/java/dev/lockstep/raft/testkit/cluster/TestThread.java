@@ -81,6 +81,9 @@ final class TestThread {
 
     /** Begins a call into the cluster; {@link #leave} ends it. */
     void enter() {
+        if (time.canSleep()) {
+            return; // a callback on a borrowed thread, for which the lock's holder is waiting
+        }
         while (!turn.tryLock()) {
             if (user != null) {
                 throw new IllegalStateException(
@@ -96,6 +99,9 @@ final class TestThread {
     }
 
     void leave() {
+        if (time.canSleep()) {
+            return;
+        }
         if (turn.getHoldCount() == 1) {
             user = null;
         }

@@ -18,6 +18,11 @@ public final class SimulatedLoop implements EventLoop {
     /** The time spent by the last task, which delays the next one. */
     private long debtNanos;
 
+    private final boolean runsStateMachines;
+
+    /** The task that is sleeping, which blocks the queued ones. */
+    private @Nullable Coroutine sleeping;
+
     private boolean turnPlanned;
     private boolean closed;
 
@@ -25,6 +30,7 @@ public final class SimulatedLoop implements EventLoop {
         this.process = process;
         this.time = process.time();
         this.kind = name;
+        this.runsStateMachines = name.startsWith("apply") || name.startsWith("snapshot");
     }
 
     @Override
@@ -64,16 +70,31 @@ public final class SimulatedLoop implements EventLoop {
     public void close() {
         closed = true;
         if (!inLoop()) {
+            finishSleepingTask();
             while (process.alive() && !ready.isEmpty()) {
-                process.runIn(this, ready.remove());
+                Runnable task = ready.remove();
+                process.runIn(this, canSleep() ? new Coroutine(task)::finish : task);
             }
         }
         ready.clear();
     }
 
+    /** Runs the rest of a sleeping task at once, which releases its thread. */
+    void finishSleepingTask() {
+        Coroutine task = sleeping;
+        sleeping = null;
+        if (task != null) {
+            process.runIn(this, task::finish);
+        }
+    }
+
+    private boolean canSleep() {
+        return runsStateMachines && time.isSleepAllowed();
+    }
+
     /** Schedules the next task unless one is scheduled, none is ready or the process is paused. */
     void wake() {
-        if (!turnPlanned && !ready.isEmpty() && !process.paused()) {
+        if (!turnPlanned && (sleeping != null || !ready.isEmpty()) && !process.paused()) {
             turnPlanned = true;
             long due = time.now() + debtNanos + process.handOffNanos();
             time.at(due, kind, process.number(), turn);
@@ -85,11 +106,28 @@ public final class SimulatedLoop implements EventLoop {
         if (!process.alive() || process.paused()) {
             return;
         }
-        Runnable task = ready.poll();
-        if (task != null) {
-            process.runIn(this, task);
-            debtNanos = time.spent();
-            wake();
+        if (sleeping != null) {
+            resume(sleeping);
+        } else if (ready.isEmpty()) {
+            return;
+        } else if (canSleep()) {
+            resume(new Coroutine(ready.remove()));
+        } else {
+            process.runIn(this, ready.remove());
+        }
+        debtNanos = time.spent();
+        wake();
+    }
+
+    private void resume(Coroutine task) {
+        sleeping = null;
+        turnPlanned = true; // a task that posts to its own loop must not shorten its sleep
+        process.runIn(this, task::resume);
+        if (task.isDone()) {
+            turnPlanned = false;
+        } else {
+            sleeping = task;
+            time.at(time.now() + task.sleepNanos(), kind, process.number(), turn);
         }
     }
 

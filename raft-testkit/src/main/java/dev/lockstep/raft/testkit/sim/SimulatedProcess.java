@@ -82,8 +82,12 @@ public final class SimulatedProcess implements Workers {
         return paused;
     }
 
-    /** Kills the process as SIGKILL does; none of its remaining tasks run. */
+    /**
+     * Kills the process as SIGKILL does; none of its queued tasks run. A {@linkplain
+     * VirtualTime#sleep sleeping} task first runs to its end, as if it had been faster.
+     */
     public void kill() {
+        List.copyOf(loops).forEach(SimulatedLoop::finishSleepingTask);
         if (alive) {
             alive = false;
             atDeath.forEach(Runnable::run);

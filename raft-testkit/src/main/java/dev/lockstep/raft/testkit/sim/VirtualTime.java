@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * <p>An event is instantaneous. Time that it {@linkplain #spend spends}, as in a blocking write,
  * delays the next task of its loop, which leaves a window for a crash between a task's submission
  * and its execution. If time advanced within an event, other events would see its later memory
- * writes too early.
+ * writes too early. A state machine that needs time to pass within a call {@linkplain #sleep
+ * sleeps}, which splits its task into several events.
  *
  * <p>This class is not thread-safe.
  */
@@ -26,6 +27,7 @@ public final class VirtualTime {
     private long eventNanos;
     private long spentNanos;
     private long sequence;
+    private boolean sleepAllowed;
     private @Nullable Throwable failure;
 
     public VirtualTime(long seed) {
@@ -94,6 +96,44 @@ public final class VirtualTime {
             throw new IllegalArgumentException("time spent must not be negative: " + nanos);
         }
         spentNanos += nanos;
+    }
+
+    /**
+     * Lets state machines {@link #sleep} from now on. Each task of an apply or snapshot loop then
+     * costs two thread switches. Kill or close all processes after the run to release the threads.
+     */
+    public void allowSleep() {
+        sleepAllowed = true;
+    }
+
+    boolean isSleepAllowed() {
+        return sleepAllowed;
+    }
+
+    /** Returns whether the caller runs in a task that can {@link #sleep}. */
+    public boolean canSleep() {
+        return Coroutine.current() != null;
+    }
+
+    /**
+     * Blocks the calling apply or snapshot loop while virtual time advances and other loops run.
+     * Returns early if the loop is closed or its process is killed. The caller must not hold a lock
+     * that other loops need.
+     *
+     * @throws IllegalArgumentException if {@code nanos} is negative
+     * @throws IllegalStateException unless the caller {@linkplain #canSleep can sleep}
+     */
+    public void sleep(long nanos) {
+        if (nanos < 0) {
+            throw new IllegalArgumentException("sleep time must not be negative: " + nanos);
+        }
+        Coroutine task = Coroutine.current();
+        if (task == null) {
+            throw new IllegalStateException(
+                    "only a state machine that is called by its host can sleep in virtual time,"
+                            + " and only after allowSleep()");
+        }
+        task.sleep(nanos);
     }
 
     /**

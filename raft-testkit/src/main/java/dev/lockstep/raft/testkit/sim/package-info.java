@@ -1,6 +1,6 @@
 /**
  * Provides virtual time, seeded random numbers, and simulated clocks, processes and event loops.
- * All run on the one thread that drives the simulation.
+ * Only one thread runs at a time.
  */
 @NullMarked
 package dev.lockstep.raft.testkit.sim;
