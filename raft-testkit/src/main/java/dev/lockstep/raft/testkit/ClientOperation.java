@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit;
 
+import java.util.function.LongConsumer;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -31,6 +32,7 @@ final class ClientOperation<I, O> {
     private long begunNanos;
     private long reachedBefore;
     private long seenIndex;
+    private LongConsumer checkOrder = index -> {};
 
     /** Null for reads that need not be linearizable. */
     private History.@Nullable Pending<I, O> pending;
@@ -86,6 +88,8 @@ final class ClientOperation<I, O> {
         process.atDeath(this::died);
         process.run(
                 () -> {
+long sequence = workload.answers().nextSequence();
+checkOrder = index -> workload.answers().checkOrder(group, sequence, index);
                     CompletableFuture<Stamped> future =
                             read
                                     ? group.readStamped(payload, level)
@@ -135,6 +139,7 @@ final class ClientOperation<I, O> {
                 Payload applied =
                         workload.cluster().safety().answer(SimulatedCluster.GROUP, answer.index());
                 workload.answers().acknowledged(answer, reachedBefore, applied, time.now());
+checkOrder.accept(answer.index());
             }
         } catch (SimulationError breach) {
             time.fail(breach);

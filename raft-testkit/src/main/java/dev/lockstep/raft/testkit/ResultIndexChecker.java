@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.node.RaftGroup;
+import java.util.IdentityHashMap;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.spi.Command;
@@ -37,6 +39,11 @@ final class ResultIndexChecker {
     /** The highest acknowledged index, by virtual time. */
     private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
+    /** For each replica, the indexes of its acknowledged writes, in submission order. */
+    private final IdentityHashMap<RaftGroup, TreeMap<Long, Long>> writes = new IdentityHashMap<>();
+
+    private long lastSequence;
+
     private record Seen(
             Payload question,
             ReadLevel level,
@@ -72,6 +79,23 @@ final class ResultIndexChecker {
         }
         reached = Math.max(reached, answer.index());
         acknowledged.put(nowNanos, Math.max(answer.index(), acknowledgedBy(nowNanos)));
+    }
+
+    /** Numbers a write as it is submitted. */
+    long nextSequence() {
+        return ++lastSequence;
+    }
+
+    /** Checks that the acknowledged writes of one replica were applied in submission order. */
+    void checkOrder(RaftGroup replica, long sequence, long index) {
+        TreeMap<Long, Long> indexes = writes.computeIfAbsent(replica, first -> new TreeMap<>());
+        Map.Entry<Long, Long> before = indexes.lowerEntry(sequence);
+        Map.Entry<Long, Long> after = indexes.higherEntry(sequence);
+        if ((before != null && before.getValue() > index) || (after != null && after.getValue() < index)) {
+            throw new SimulationError("one replica's writes were applied out of order (write=index): "
+               + before + ", " + Map.entry(sequence, index) + ", " + after);
+        }
+        indexes.put(sequence, index);
     }
 
     void answered(

@@ -426,6 +426,7 @@ public final class Replica implements SnapshotOwner {
             return;
         }
         proposals.resume(now);
+        if (now >= proposals.holdUntilNanos()) {
         proposals.offerAll(
                 proposal ->
                         step(
@@ -433,6 +434,7 @@ public final class Replica implements SnapshotOwner {
                                         Ticket.local(proposal.id()),
                                         proposal.kind,
                                         proposal.payload())));
+}
         if (effects.role() != Role.LEADER) {
             long timeout = options.electionTimeout().toNanos() / 2;
             reads.retry(now - timeout);
@@ -471,7 +473,11 @@ public final class Replica implements SnapshotOwner {
         if (isLed && proposals.resumeNanos() != Long.MAX_VALUE) {
             deadline = Math.min(deadline, Math.max(proposals.resumeNanos(), effects.retryNanos()));
         }
-        if (isLed && (proposals.isWaiting() || reads.hasFresh())) {
+        if (isLed && proposals.isWaiting()) {
+            long offerNanos = Math.max(effects.retryNanos(), proposals.holdUntilNanos());
+            deadline = Math.min(deadline, Math.max(offerNanos, now + 1));
+        }
+        if (isLed && reads.hasFresh()) {
             deadline = Math.min(deadline, Math.max(effects.retryNanos(), now + 1));
         }
         timer.setFor(deadline);

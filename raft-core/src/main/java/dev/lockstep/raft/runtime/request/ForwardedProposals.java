@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import java.util.function.Predicate;
 import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
 import java.util.Comparator;
@@ -72,6 +73,20 @@ final class ForwardedProposals {
         }
         awaited.remove(id);
         return sent.proposal();
+    }
+
+    boolean isEmpty() {
+        return awaited.isEmpty();
+    }
+
+    /** Returns whether an attempt that awaits a reply satisfies the predicate. */
+    boolean awaits(Predicate<Forwarded> predicate) {
+        return awaited.values().stream().anyMatch(predicate);
+    }
+
+    /** Returns the highest sequence number that awaits a reply, or 0. */
+    long lastSequence() {
+        return awaited.values().stream().mapToLong(sent -> sent.proposal().sequence).max().orElse(0);
     }
 
     /** Returns the proposal that used this ID for an earlier attempt, or null. */

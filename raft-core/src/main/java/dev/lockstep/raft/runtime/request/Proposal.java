@@ -15,6 +15,9 @@ public final class Proposal {
     /** Changes with each attempt, so that a late reply cannot match a later attempt. */
     long id;
 
+    /** The position in submission order. It is the same for all attempts. */
+    long sequence;
+
     /** The IDs of earlier attempts that may still get a reply, or null. */
     private @Nullable List<Long> earlierIds;
 

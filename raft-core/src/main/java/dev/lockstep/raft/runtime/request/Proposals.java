@@ -1,5 +1,9 @@
 package dev.lockstep.raft.runtime.request;
 
+import java.util.Objects;
+import dev.lockstep.raft.model.NodeId;
+import java.util.function.Predicate;
+import java.util.Comparator;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
@@ -57,6 +61,13 @@ public final class Proposals {
     private final ArrayDeque<Admitted> admitted = new ArrayDeque<>(1);
     private final ForwardedProposals forwarded;
     private final ProposalList unfinished = new ProposalList();
+    private final ProposalOrder order = new ProposalOrder();
+
+    /** How long proposals are held for the next reply of a leader that is being replaced. */
+    private final long holdNanos;
+
+    /** Whether a proposal has returned to {@link #waiting} since the last offer. */
+    private boolean requeued;
 
     private record Admitted(LogPosition at, Proposal proposal) {}
 
@@ -77,6 +88,7 @@ public final class Proposals {
             LongSupplier ids) {
         this.backoff = backoff;
         this.forwarded = new ForwardedProposals(timeout);
+        this.holdNanos = timeout.toNanos() / 2;
         this.retryHint = retryHint;
         this.ids = ids;
         this.pendingBytes = pendingBytes;
@@ -84,12 +96,17 @@ public final class Proposals {
 
     /** Queues a local proposal. */
     public void add(Proposal proposal) {
+        proposal.sequence = order.nextSequence();
         unfinished.add(proposal);
         waiting.addLast(proposal);
     }
 
     /** Offers all waiting proposals to the core, whose effects answer them in the same order. */
     public void offerAll(Consumer<Proposal> core) {
+        order.release();
+        if (requeued) {
+            restoreOrder();
+        }
         for (Proposal proposal = waiting.pollFirst();
                 proposal != null;
                 proposal = waiting.pollFirst()) {
@@ -97,6 +114,48 @@ public final class Proposals {
                 offered.addLast(proposal);
                 core.accept(proposal);
             }
+        }
+    }
+
+    /** Sorts the waiting proposals, and fails those that can no longer be applied in order. */
+    private void restoreOrder() {
+        requeued = false;
+        long latest = Math.max(order.appendedSequence(), forwarded.lastSequence());
+        List<Proposal> sorted = waiting.stream().sorted(Comparator.comparingLong(each -> each.sequence)).toList();
+        waiting.clear();
+        for (Proposal proposal : sorted) {
+            if (proposal.retryable || proposal.sequence > latest) {
+                waiting.addLast(proposal);
+            } else {
+                finish(proposal, new NotDone(NotDone.Reason.NO_LEADER,
+                    "leadership was changing, and a later command overtook this one;"
+                    + " nothing was done. It is safe to retry"));
+            }
+        }
+    }
+
+    private void waitAgain(Proposal proposal) {
+        waiting.addLast(proposal);
+        requeued = true;
+    }
+
+    /** Returns the time before which no proposal should be offered; see {@link ProposalOrder}. */
+    public long holdUntilNanos() {
+        return forwarded.isEmpty() ? Long.MIN_VALUE : order.holdUntilNanos();
+    }
+
+    /** Returns whether forwarding the next offered proposal could overtake an earlier one. */
+    public boolean wouldOvertake() {
+        return requeued || holdUntilNanos() != Long.MIN_VALUE;
+    }
+
+    /**
+     * Holds proposals briefly if a former leader may still return earlier ones. A leader that has
+     * crashed is disconnected, and does not delay the failover.
+     */
+    public void awaitFormerLeader(@Nullable ReplicaId leader, long term, Predicate<NodeId> connected, long nowNanos) {
+        if (forwarded.awaits(sent -> !sent.isFor(leader, term) && connected.test(sent.leader().node()))) {
+            order.holdUntil(nowNanos + holdNanos / 2); // shorter, because it may be frozen
         }
     }
 
@@ -135,7 +194,7 @@ public final class Proposals {
     /** Requeues the postponed proposals if their backoff has elapsed. */
     public void resume(long nowNanos) {
         if (resumeNanos() <= nowNanos) {
-            waiting.addAll(postponed);
+            postponed.forEach(this::waitAgain);
             postponed.clear();
         }
     }
@@ -143,6 +202,7 @@ public final class Proposals {
     public void admitted(LogPosition at) {
         Proposal proposal = offered.removeFirst();
         proposal.exposed = true;
+        order.mayBeAppended(proposal);
         if (!proposal.retryable) {
             proposal.forgetPayload(); // the log has it now
         }
@@ -159,7 +219,7 @@ public final class Proposals {
     public void refused(Effect.Refused.Reason reason, long nowNanos) {
         Proposal proposal = offered.removeFirst();
         switch (reason) {
-            case NO_LEADER -> waiting.addLast(proposal);
+            case NO_LEADER -> waitAgain(proposal);
             case OVERLOADED -> rejectOrPostpone(proposal, overloaded(), nowNanos);
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
         }
@@ -208,7 +268,7 @@ public final class Proposals {
             proposal.completion.routed(PendingCall.Route.CORE_COMPLETION);
             forwarded.add(leader, proposal, nowNanos);
         } else {
-            waiting.addLast(proposal);
+            waitAgain(proposal);
         }
     }
 
@@ -229,6 +289,9 @@ public final class Proposals {
                 postponed.remove(tried);
             }
             return false;
+        }
+        if (reply.outcome() == ProposalReply.Outcome.NOT_LEADER || nowNanos < order.holdUntilNanos()) {
+            order.holdUntil(nowNanos + holdNanos);
         }
         switch (reply.outcome()) {
             case DONE -> done(proposal, reply, completionLoop);
@@ -255,6 +318,13 @@ public final class Proposals {
     }
 
     private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> completionLoop) {
+        order.mayBeAppended(proposal);
+        long oldest = Objects.requireNonNullElse(unfinished.oldest(), proposal).sequence;
+        if (!proposal.retryable && !order.trySucceed(proposal.sequence, reply.index(), oldest)) {
+            finish(proposal, new OutcomeUnknown("the command took effect at index " + reply.index()
+                + ", but out of order, because the network reordered it;" + " do not retry it"));
+            return;
+        }
         end(proposal);
         proposal.completion.routed(PendingCall.Route.COMPLETION);
         completionLoop.accept(() -> proposal.completion.done(reply.index(), reply.result()));
@@ -456,7 +526,7 @@ public final class Proposals {
             proposal.retried = true;
             proposal.completion.retried();
             forwarded.retry(proposal, ids.getAsLong());
-            waiting.addLast(proposal);
+            waitAgain(proposal);
         }
     }
 
@@ -466,7 +536,7 @@ public final class Proposals {
     private void requeue(Proposal proposal) {
         if (!proposal.finished) {
             proposal.id = ids.getAsLong();
-            waiting.addLast(proposal);
+            waitAgain(proposal);
         }
     }
 
@@ -480,6 +550,7 @@ public final class Proposals {
     private void finish(Proposal proposal, OutcomeUnknown cause) {
         if (!proposal.finished) {
             end(proposal);
+            order.mayBeAppended(proposal);
             proposal.completion.unknown(cause);
         }
     }

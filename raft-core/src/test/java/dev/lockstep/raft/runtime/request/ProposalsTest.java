@@ -99,6 +99,60 @@ class ProposalsTest {
         assertThat(proposals.isWaiting()).isFalse();
     }
 
+    private void forward(int count) {
+        for (int id = 1; id <= count; id++) {
+            add(id, 100);
+            offer();
+            proposals.forwarded(LEADER, true, 0);
+        }
+        offered.clear();
+    }
+
+    private void applied(long id, long index) {
+        proposals.replied(LEADER, new ProposalReply(5, id, Outcome.DONE, index, Payload.of("ok")), Runnable::run, 0);
+    }
+
+    @Test
+    void returnedProposalsAreHeldAndThenRetriedBeforeNewOnes() {
+        forward(2);
+        add(3, 100);
+        reply(LEADER, 2, Outcome.NOT_LEADER);
+        assertThat(proposals.holdUntilNanos()).isEqualTo(PATIENCE / 2);
+        reply(LEADER, 1, Outcome.NOT_LEADER);
+        assertThat(proposals.holdUntilNanos()).isNegative();
+        offer();
+        assertThat(offered).extracting(p -> p.payload().asString()).containsExactly("p1", "p2", "p3");
+    }
+
+    @Test
+    void onlyAConnectedFormerLeaderIsAwaited() {
+        forward(1);
+        proposals.awaitFormerLeader(OTHER, 6, node -> false, 0);
+        assertThat(proposals.holdUntilNanos()).isNegative();
+        proposals.awaitFormerLeader(OTHER, 6, node -> true, 0);
+        assertThat(proposals.holdUntilNanos()).isEqualTo(PATIENCE / 4);
+    }
+
+    @Test
+    void overtakenProposalIsNotRetried() {
+        forward(2);
+        reply(LEADER, 1, Outcome.NOT_LEADER);
+        applied(2, 7);
+        offer();
+        assertThat(offered).isEmpty();
+        assertThat(ends).containsExactly("2 done ok", "1 not done NO_LEADER");
+    }
+
+    @Test
+    void reorderedProposalsDoNotBothSucceedButReorderedRepliesDo() {
+        forward(4);
+        applied(2, 8);
+        applied(1, 7);
+        applied(4, 9);
+        applied(3, 10);
+        assertThat(ends).containsExactly("2 done ok", "1 done ok", "4 done ok", "3 unknown");
+    }
+
     @Test
     void theCoresAnswersMeetTheProposalsInOrder() {
         add(1, 100);
