@@ -1,6 +1,7 @@
 /** Peer connections over TCP with Netty, and the protobuf wire format. */
 // Protobuf has a stable automatic name but no module descriptor of its own.
-@SuppressWarnings("requires-automatic")
+// The target of the qualified export is built after this module.
+@SuppressWarnings({"requires-automatic", "module"})
 module dev.lockstep.raft.transport.netty {
     requires transitive dev.lockstep.raft.core;
     requires com.google.protobuf;
@@ -16,4 +17,6 @@ module dev.lockstep.raft.transport.netty {
     requires static org.jspecify;
 
     exports dev.lockstep.raft.transport.netty;
+    exports dev.lockstep.raft.transport.netty.flow to
+            dev.lockstep.raft.testkit;
 }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.spi;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import java.io.IOException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,15 @@ public interface Transport extends AutoCloseable {
         default PeerBoots peerBoots() {
             return PeerBoots.NONE;
         }
+
+        /**
+         * Supplies the current delay of the link to each peer, so that the host does not mistake a
+         * slow link for a failure. A transport that measures delays calls this method once, while
+         * it starts.
+         *
+         * @param delays must be thread-safe and must not block
+         */
+        default void linkDelays(Function<NodeId, LinkDelay> delays) {}
 
         /** Delivers a message. */
         void received(Envelope envelope);

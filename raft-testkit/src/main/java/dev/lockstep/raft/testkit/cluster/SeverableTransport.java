@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
@@ -12,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Wraps a transport to drop messages across partitions, and all messages once it is severed. */
@@ -91,6 +93,11 @@ final class SeverableTransport implements Transport {
         @Override
         public PeerBoots peerBoots() {
             return host.peerBoots();
+        }
+
+        @Override
+        public void linkDelays(Function<NodeId, LinkDelay> delays) {
+            host.linkDelays(peer -> isLost(peer) ? LinkDelay.NONE : delays.apply(peer));
         }
 
         @Override

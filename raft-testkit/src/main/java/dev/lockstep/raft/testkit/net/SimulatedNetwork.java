@@ -5,9 +5,11 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
+import dev.lockstep.raft.transport.netty.WireFrames;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -46,6 +48,8 @@ public final class SimulatedNetwork {
     private NetworkFaults faults = NetworkFaults.NONE;
     private Consumer<Envelope> watch = envelope -> {};
     private Predicate<Message> mayRepeat = message -> true;
+    private @Nullable WireFrames frames;
+    private long defaultBytesPerSecond;
     private long sent;
     private long dropped;
     private long duplicated;
@@ -70,6 +74,28 @@ public final class SimulatedNetwork {
     /** Sets the latency and fault probabilities of all links. */
     public void setFaults(NetworkFaults now) {
         faults = now;
+    }
+
+    /** Sets the bandwidth of each direction of every link; 0, the default, is unlimited. */
+    public void setBandwidth(long bytesPerSecond) {
+        defaultBytesPerSecond = checkBandwidth(bytesPerSecond);
+        wires.values().forEach(wire -> wire.bytesPerSecond = bytesPerSecond);
+    }
+
+    /**
+     * Sets the bandwidth of one direction; 0 is unlimited. It is no fault, so {@link #mendAll}
+     * keeps it.
+     */
+    public void setBandwidth(NodeId from, NodeId to, long bytesPerSecond) {
+        wire(new Link(from, to)).bytesPerSecond = checkBandwidth(bytesPerSecond);
+    }
+
+    private static long checkBandwidth(long bytesPerSecond) {
+        if (bytesPerSecond < 0) {
+            throw new IllegalArgumentException(
+                    "bandwidth must be positive, or 0 for unlimited: " + bytesPerSecond);
+        }
+        return bytesPerSecond;
     }
 
     /** Restricts duplication to messages that match the predicate. */
@@ -184,6 +210,7 @@ public final class SimulatedNetwork {
      * only at its keepalive timeout.
      */
     void ended(SimulatedTransport transport) {
+        transport.closeThrottled();
         if (started.get(transport.node()) != transport) {
             return;
         }
@@ -195,9 +222,27 @@ public final class SimulatedNetwork {
         }
     }
 
-    boolean hasCapacity(Wire wire, Message message) {
+    ThrottledConnection throttle(Wire wire) {
+        Wire back = wire(wire.link.back());
+        return new ThrottledConnection(
+                time,
+                wire,
+                () -> 2 * faults.latencyNanos(random) + wire.slownessNanos + back.slownessNanos);
+    }
+
+    LinkDelay delay(@Nullable ThrottledConnection in, @Nullable ThrottledConnection out) {
+        return new LinkDelay(
+                in == null ? 0 : in.receiveDelay.nanos(time.now()),
+                out == null ? 0 : out.window.delayNanos(time.now()),
+                out == null ? 0 : out.window.logBacklogNanos(time.now()));
+    }
+
+    boolean hasCapacity(SimulatedTransport from, Wire wire, Message message) {
+        ThrottledConnection throttled = from.throttled(wire);
         Lane lane = Lane.of(message);
-        if (wire.of(lane).inFlight < (lane == Lane.CONTROL ? MAX_CONTROL : MAX_OTHERS)) {
+        if (throttled != null
+                ? throttled.hasCapacity(lane)
+                : wire.of(lane).inFlight < (lane == Lane.CONTROL ? MAX_CONTROL : MAX_OTHERS)) {
             return true;
         }
         time.sometimes().hit("send refused: lane " + lane + " is full");
@@ -217,8 +262,27 @@ public final class SimulatedNetwork {
         time.recent().note(() -> wire.link + " " + message);
         watch.accept(envelope);
         SimulatedTransport target = started.get(wire.link.to());
+        ThrottledConnection throttled = from.throttled(wire);
+        if (throttled == null) {
+            transmitted(from, target, wire, envelope);
+            return;
+        }
+        if (frames == null) {
+            frames = new WireFrames();
+        }
+        throttled.send(
+                Lane.of(message),
+                frames.size(envelope),
+                () -> transmitted(from, target, wire, envelope));
+    }
+
+    private void transmitted(
+            SimulatedTransport from,
+            @Nullable SimulatedTransport target,
+            Wire wire,
+            Envelope envelope) {
         post(from, target, wire, envelope);
-        if (random.happens(faults.duplicateChance()) && mayRepeat.test(message)) {
+        if (random.happens(faults.duplicateChance()) && mayRepeat.test(envelope.message())) {
             duplicated++;
             time.sometimes().hit("message duplicated");
             post(from, target, wire, envelope);
@@ -309,6 +373,6 @@ public final class SimulatedNetwork {
     }
 
     Wire wire(Link link) {
-        return wires.computeIfAbsent(link, Wire::new);
+        return wires.computeIfAbsent(link, key -> new Wire(key, defaultBytesPerSecond));
     }
 }

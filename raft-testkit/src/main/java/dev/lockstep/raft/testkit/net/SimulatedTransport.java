@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.testkit.sim.SimulatedLoop;
@@ -37,6 +38,7 @@ public final class SimulatedTransport implements Transport {
     private final Set<NodeId> announced = new HashSet<>();
 
     private final Map<NodeId, Wire> wires = new HashMap<>();
+    private final Map<NodeId, ThrottledConnection> throttled = new HashMap<>();
     private final List<Queued> outbox = new ArrayList<>();
     private final List<Envelope> inbox = new ArrayList<>();
     private @Nullable HostIdentity identity;
@@ -56,6 +58,7 @@ public final class SimulatedTransport implements Transport {
     public void start(HostIdentity self, Peers peers, Receiver to) {
         identity = self;
         receiver = to;
+        to.linkDelays(this::delay);
         network.started(this);
     }
 
@@ -66,7 +69,7 @@ public final class SimulatedTransport implements Transport {
 
     @Override
     public boolean send(NodeId to, Envelope envelope) {
-        if (!announced.contains(to) || !network.hasCapacity(wire(to), envelope.message())) {
+        if (!announced.contains(to) || !network.hasCapacity(this, wire(to), envelope.message())) {
             return false;
         }
         outbox.add(new Queued(wire(to), envelope));
@@ -92,6 +95,25 @@ public final class SimulatedTransport implements Transport {
 
     private Wire wire(NodeId to) {
         return wires.computeIfAbsent(to, n -> network.wire(new Link(node, n)));
+    }
+
+    /** Returns the connection on a wire, or null if it is closed or has never been limited. */
+    @Nullable ThrottledConnection throttled(Wire wire) {
+        NodeId peer = wire.link.to();
+        return wire.bytesPerSecond > 0 && connected.containsKey(peer)
+                ? throttled.computeIfAbsent(peer, key -> network.throttle(wire))
+                : throttled.get(peer);
+    }
+
+    void closeThrottled() {
+        throttled.values().forEach(ThrottledConnection::close);
+    }
+
+    private LinkDelay delay(NodeId peer) {
+        SimulatedTransport other = connected.get(peer);
+        return other == null
+                ? LinkDelay.NONE
+                : network.delay(other.throttled.get(node), throttled.get(peer));
     }
 
     NodeId node() {
@@ -146,6 +168,10 @@ public final class SimulatedTransport implements Transport {
     }
 
     void disconnected(NodeId peer) {
+        ThrottledConnection lost = throttled.remove(peer);
+        if (lost != null) {
+            lost.close();
+        }
         if (connected.remove(peer) != null) {
             call(
                     to -> {

@@ -6,7 +6,8 @@ import dev.lockstep.raft.spi.Lane;
 final class Wire {
     final Link link;
 
-    Wire(Link link) {
+    Wire(Link link, long bytesPerSecond) {
+        this.bytesPerSecond = bytesPerSecond;
         this.link = link;
     }
 
@@ -15,6 +16,9 @@ final class Wire {
 
     /** Extra latency for each message. */
     long slownessNanos;
+
+    /** The bandwidth, or 0 if it is unlimited. */
+    long bytesPerSecond;
 
     private final LaneState control = new LaneState();
     private final LaneState log = new LaneState();

@@ -2,10 +2,13 @@ package dev.lockstep.raft.testkit.net;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -132,6 +135,27 @@ class SimulatedNetworkTest {
     }
 
     @Test
+    void heartbeatOvertakesALargeMessageThatFillsTheLink() {
+        network.setBandwidth(125_000);
+        Host one = new Host("n1", "c");
+        Host two = new Host("n2", "c");
+        time.runFor(SECOND);
+        Payload command = Payload.wrap(new byte[1_000_000]);
+        one.transport.send(
+                N2,
+                new Envelope(
+                        8, one.replica, new ForwardProposal(1, 1, EntryKind.COMMAND, command)));
+        for (int i = 1; i <= 16; i++) {
+            one.send(N2, i);
+            time.runFor(SECOND / 2);
+            assertThat(two.rounds).hasSize(i);
+        }
+        assertThat(two.groups).doesNotContain(8L);
+        time.runFor(SECOND / 10);
+        assertThat(two.groups).endsWith(8L);
+    }
+
+    @Test
     void everyMessagePassesTheCodec() {
         SimulatedNetwork coded =
                 new SimulatedNetwork(
@@ -181,7 +205,9 @@ class SimulatedNetworkTest {
 
         @Override
         public void received(Envelope envelope) {
-            rounds.add(((Heartbeat) envelope.message()).round());
+            if (envelope.message() instanceof Heartbeat heartbeat) {
+                rounds.add(heartbeat.round());
+            }
             groups.add(envelope.group());
         }
 

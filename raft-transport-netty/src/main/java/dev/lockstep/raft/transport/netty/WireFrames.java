@@ -25,6 +25,11 @@ public final class WireFrames {
         decoder = new FrameDecoder(formats);
     }
 
+    /** Returns the bytes that the envelope's frame takes on a connection, without encoding it. */
+    public long size(Envelope envelope) {
+        return encoder.measure(envelope);
+    }
+
     /** Returns the envelope's frame, without the length prefix that it has on a connection. */
     public byte[] encode(Envelope envelope) {
         long size = encoder.measure(envelope) - FrameEncoder.HEADER_BYTES;
