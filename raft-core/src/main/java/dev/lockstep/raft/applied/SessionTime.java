@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 
 /**
  * The clock by which sessions expire (§6.3). It follows log timestamps, but advances by at most a
- * quarter of the session timeout per entry, so a leader whose clock is far ahead cannot expire
- * active sessions. In an idle group, the leader appends entries often enough to keep it advancing.
+ * quarter of the session timeout per entry, so an outage or a jump of log time cannot expire active
+ * sessions. In an idle group, the leader appends entries often enough to keep it advancing.
  */
 final class SessionTime {
     static final int BYTES = 8 + 8 + 8;
@@ -34,11 +34,11 @@ final class SessionTime {
     }
 
     /**
-     * Returns whether an entry after {@code entryMillis} would exceed the maximum step and lose
-     * time.
+     * Returns whether the gap since the last entry is close to the maximum step, beyond which time
+     * is lost. The margin covers the delay until the entry is appended.
      */
     boolean needsEntry(long entryMillis) {
-        return entryMillis - lastEntryMillis >= maxStepMillis;
+        return entryMillis - lastEntryMillis >= maxStepMillis - maxStepMillis / 5;
     }
 
     /** Returns the session time that an entry with the given timestamp would produce. */

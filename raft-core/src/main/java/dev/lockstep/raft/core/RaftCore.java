@@ -95,18 +95,24 @@ public final class RaftCore {
         this(recovered, initialNodes, List.of(), options, seed, nowNanos);
     }
 
+    /** Handles one event on a host whose log time equals its wall clock. */
+    public void step(long nowNanos, long wallMillis, Event event) {
+        step(nowNanos, wallMillis, wallMillis, event);
+    }
+
     /**
      * Handles one event. Never blocks, and does not throw for anything that a peer or disk can
      * cause.
      *
      * @param nowNanos monotonic time; an earlier value than before is treated as the latest seen
-     * @param wallMillis epoch time, used only for entry timestamps and to detect clock jumps
+     * @param wallMillis epoch time, used only to detect clock jumps
+     * @param logMillis log time, used for entry timestamps
      */
-    public void step(long nowNanos, long wallMillis, Event event) {
+    public void step(long nowNanos, long wallMillis, long logMillis, Event event) {
         if (roles.fault() != null) {
             return;
         }
-        state.env.advanceTime(nowNanos, wallMillis);
+        state.env.advanceTime(nowNanos, wallMillis, logMillis);
         if (LeaderQuiescence.isActivity(event)) {
             ReplicaId by = event instanceof Event.Received received ? received.from() : null;
             roles.current().onActivity(by, LeaderQuiescence.isClientRequest(event));
@@ -330,16 +336,9 @@ public final class RaftCore {
         return state.divergence.isDistrusted();
     }
 
-    /**
-     * Returns the timestamp that a new entry would get, which may be ahead of the clock; {@code
-     * wallMillis} unless this replica leads.
-     *
-     * @param nowNanos the time on the clock of {@link #step}
-     */
-    public long timestampMillis(long nowNanos, long wallMillis) {
-        return roles.current() instanceof Leader leading && roles.fault() == null
-                ? leading.timestampMillis(wallMillis, nowNanos)
-                : wallMillis;
+    /** Returns an upper bound on every timestamp that has been in the log. */
+    public long newestTimestampMillis() {
+        return state.log.newestTimestampMillis();
     }
 
     /** Returns the size of the entries committed since startup and not yet applied. */

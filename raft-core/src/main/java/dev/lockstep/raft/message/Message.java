@@ -30,6 +30,8 @@ public sealed interface Message
                 SleepReply,
                 HostQuestion,
                 HostAnswer,
+                RequestLogTime,
+                LogTimeReply,
                 StateReport,
                 StateVerdict {
     /** Returns the sender's term, or 0 for a message that is independent of terms. */

@@ -6,9 +6,9 @@ package dev.lockstep.raft.model;
  * @param term the term of the leader that created the entry, at least 1
  * @param index the entry's index, at least 1
  * @param kind the entry's type
- * @param timestampMillis the leader's time at creation, in milliseconds since the Unix epoch, never
- *     less than that of the previous entry. Expiry based on it occurs at the same entry on every
- *     replica
+ * @param timestampMillis the leader's log time at creation, in milliseconds since the Unix epoch,
+ *     never less than that of the previous entry. Expiry based on it occurs at the same entry on
+ *     every replica
  * @param payload the entry's data; empty for a no-op
  */
 public record Entry(long term, long index, EntryKind kind, long timestampMillis, Payload payload) {

@@ -87,6 +87,16 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
+    public long logTimeMillis() {
+        return handle.view().logTimeMillis(handle.clock());
+    }
+
+    @Override
+    public long clockOffsetMillis() {
+        return logTimeMillis() - handle.clock().wallMillis();
+    }
+
+    @Override
     public CompletableFuture<GroupReport> report() {
         return handle.operator().report(peers -> new GroupReport(status(), peers));
     }

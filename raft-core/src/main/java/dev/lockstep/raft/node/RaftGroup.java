@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -125,6 +126,32 @@ public interface RaftGroup extends AutoCloseable {
      * only reads a few fields, so it is cheap to poll.
      */
     GroupStatus status();
+
+    /**
+     * Returns this replica's estimate of the current log time: the timestamp that a command would
+     * get now. It advances while the group is idle and ignores steps of the wall clock. Does not
+     * block or wake the group.
+     *
+     * <p>Compare deadlines that derive from command timestamps with this value, never with the wall
+     * clock. Use it to decide when to propose a command that expires something, and let that
+     * command's timestamp decide what expires. The estimate can move in either direction, and rests
+     * on the local wall clock until the replica has reached its group.
+     *
+     * @return log time in milliseconds
+     */
+    default long logTimeMillis() {
+        return Clock.SYSTEM.wallMillis();
+    }
+
+    /**
+     * Returns {@link #logTimeMillis} minus this host's wall clock. Add it to a calendar time to
+     * convert that to log time. Does not block or wake the group.
+     *
+     * @return the offset in milliseconds, which is near 0 unless some host's clock is or was wrong
+     */
+    default long clockOffsetMillis() {
+        return 0;
+    }
 
     /**
      * Returns this replica's current status and, on a leader, the progress of each peer. Unlike

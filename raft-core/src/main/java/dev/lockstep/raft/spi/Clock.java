@@ -28,8 +28,8 @@ public interface Clock {
     long nanoTime();
 
     /**
-     * Returns milliseconds since the Unix epoch. The value may jump. It is used for timestamps, and
-     * a jump invalidates leader leases.
+     * Returns milliseconds since the Unix epoch. The value may jump. Log time starts from it but
+     * does not follow its jumps; a jump invalidates leader leases.
      */
     long wallMillis();
 }

@@ -124,8 +124,8 @@ class AppliedStateTest {
         state.apply(
                 entry(1, 2, EntryKind.SESSION, 100, new SessionChange.Open(7, 9, 9, 40).encode()),
                 command -> command);
-        assertThat(state.needsExpiry(109, 40)).isFalse();
-        assertThat(state.needsExpiry(110, 40)).as("a quarter has passed without one").isTrue();
+        assertThat(state.needsExpiry(107, 40)).isFalse();
+        assertThat(state.needsExpiry(108, 40)).as("a fifth has passed without one").isTrue();
         for (int i = 1; i <= 3; i++) {
             state.apply(
                     entry(1, 2 + i, EntryKind.NO_OP, 100 + 10 * i, Payload.EMPTY),

@@ -53,9 +53,7 @@ public final class PeerReport {
         return log.caches(match + 1) ? log.bytesFrom(match + 1) : PeerProgress.UNKNOWN;
     }
 
-    /**
-     * An estimate: the clocks of leaders may differ, and the first missing entry may not be cached.
-     */
+    /** An estimate: the first missing entry may not be cached. */
     private long millisBehind(long match, long nowNanos) {
         if (match == log.lastIndex()) {
             return 0;
@@ -65,7 +63,7 @@ public final class PeerReport {
                 log.caches(oldest)
                         ? log.cached(oldest).timestampMillis()
                         : log.newestTimestampMillis();
-        long now = env.wallMillis() + (nowNanos - env.now()) / NANOS_PER_MILLI;
+        long now = env.logMillis() + (nowNanos - env.now()) / NANOS_PER_MILLI;
         return Math.max(0, now - since);
     }
 

@@ -6,7 +6,6 @@ import dev.lockstep.raft.core.election.LeaderTransferPolicy;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
-import dev.lockstep.raft.core.log.LogTime;
 import dev.lockstep.raft.core.membership.Reconfiguration;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
@@ -50,7 +49,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Leader extends RoleState implements Reconfiguration.Leadership {
     private final ProgressTracker followers;
-    private final LogTime time;
     private final Reconfiguration reconfiguration;
     private final ReadQueue reads = new ReadQueue();
     private final LeaderLease leases;
@@ -71,7 +69,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         followers =
                 new ProgressTracker(
                         state.env, state.configurations, state.log, state.commits, reads);
-        time = new LogTime(state.log.newestTimestampMillis(), state.env.now());
         reconfiguration =
                 new Reconfiguration(
                         state.env,
@@ -397,9 +394,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public Entry append(EntryKind kind, Payload payload) {
-        long timestamp =
-                time.next(
-                        state.log.newestTimestampMillis(), state.env.wallMillis(), state.env.now());
+        long timestamp = Math.max(state.log.newestTimestampMillis(), state.env.logMillis());
         Entry entry =
                 new Entry(
                         state.terms.current(), state.log.lastIndex() + 1, kind, timestamp, payload);
@@ -410,10 +405,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             append(EntryKind.COMPARE_STATE, Payload.EMPTY); // at the same indexes in every term
         }
         return entry;
-    }
-
-    public long timestampMillis(long wallMillis, long nowNanos) {
-        return time.peek(state.log.newestTimestampMillis(), wallMillis, nowNanos);
     }
 
     @Override

@@ -26,6 +26,7 @@ public final class Environment {
     private Set<NodeId> unreachable = Collections.emptySet();
     private long nowNanos;
     private long wallMillis;
+    private long logMillis;
 
     public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
         this.self = recovered.id();
@@ -72,7 +73,13 @@ public final class Environment {
         return wallMillis;
     }
 
-    public void advanceTime(long nowNanos, long wallMillis) {
+    /** Returns the log time of the latest event. */
+    public long logMillis() {
+        return logMillis;
+    }
+
+    public void advanceTime(long nowNanos, long wallMillis, long logMillis) {
+        this.logMillis = logMillis;
         this.nowNanos = Math.max(this.nowNanos, nowNanos);
         this.wallMillis = wallMillis;
     }

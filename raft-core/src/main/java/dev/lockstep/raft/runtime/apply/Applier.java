@@ -353,18 +353,10 @@ public final class Applier {
         }
     }
 
-    /**
-     * Enqueues a check for idle sessions.
-     *
-     * @param then runs on the apply thread if an expiry entry is needed
-     */
-    void checkIdleSessions(long entryMillis, long idleMillis, Runnable then) {
+    /** Tells {@code then}, on the apply thread, whether the sessions need an expiry entry. */
+    void checkIdleSessions(long entryMillis, long idleMillis, Consumer<Boolean> then) {
         applyQueue.execute(
-                () -> {
-                    if (!stopped && state.needsExpiry(entryMillis, idleMillis)) {
-                        then.run();
-                    }
-                });
+                () -> then.accept(!stopped && state.needsExpiry(entryMillis, idleMillis)));
     }
 
     /** Returns whether a session was open after the last applied batch. Thread-safe. */

@@ -10,6 +10,11 @@ import java.util.function.Consumer;
  * them, so they end at the same index on every replica. Confined to the core loop.
  */
 public final class SessionExpiry {
+    /** A session outlives its timeout by at most one interval between checks. */
+    private static final int CHECKS_PER_TIMEOUT = 100;
+
+    private static final long MIN_INTERVAL_NANOS = 5_000_000;
+
     private final RaftOptions options;
     private final Applier applier;
     private final Consumer<Payload> proposer;
@@ -17,17 +22,23 @@ public final class SessionExpiry {
     private boolean leads;
     private long nextNanos;
 
+    /** Whether a check is waiting on the apply queue. Cleared by the apply thread. */
+    private volatile boolean checking;
+
+    /** The applied index at the last check that proposed an entry. Set by the apply thread. */
+    private volatile long proposedAtIndex = -1;
+
+    private long checkedNanos;
+
     /** Creates the timer. {@code proposer} receives the entry's payload on the apply thread. */
     public SessionExpiry(RaftOptions options, Applier applier, Consumer<Payload> proposer) {
         this.options = options;
         this.applier = applier;
         this.proposer = proposer;
-        // Check within a fraction of the session timeout, but leave time for one entry to commit
-        // before the next is proposed.
         this.intervalNanos =
                 Math.max(
-                        options.electionTimeout().toNanos(),
-                        options.sessionTimeout().toNanos() / 16);
+                        MIN_INTERVAL_NANOS,
+                        options.sessionTimeout().toNanos() / CHECKS_PER_TIMEOUT);
     }
 
     /** Records whether this replica is the leader. */
@@ -36,7 +47,7 @@ public final class SessionExpiry {
         nextNanos = nowNanos + intervalNanos;
     }
 
-    /** Returns when a quiescent leader must check again, which is never if no session is open. */
+    /** Returns when the leader must check again, which is never if no session is open. */
     public long deadlineNanos() {
         return leads && applier.hasSessions() ? nextNanos : Long.MAX_VALUE;
     }
@@ -44,17 +55,32 @@ public final class SessionExpiry {
     /**
      * Runs a check if one is due. An active leader calls this at least once per heartbeat.
      *
-     * @param entryMillis the timestamp that a new entry would get; log time can be hours ahead of
-     *     the wall clock, so using the clock would delay expiry by as much
+     * @param entryMillis the timestamp that a new entry would get
      */
-    public void drain(long nowNanos, long entryMillis) {
-        if (leads && nowNanos - nextNanos >= 0) {
-            nextNanos = nowNanos + intervalNanos;
-            long idleMillis = Math.max(1, options.sessionTimeout().toMillis());
-            applier.checkIdleSessions(
-                    entryMillis,
-                    idleMillis,
-                    () -> proposer.accept(new SessionChange.Expire(idleMillis).encode()));
+    public void drain(long nowNanos, long entryMillis, long appliedIndex) {
+        if (!leads || nowNanos - nextNanos < 0) {
+            return;
         }
+        nextNanos = nowNanos + intervalNanos;
+        boolean inFlight =
+                checking
+                        || (proposedAtIndex == appliedIndex
+                                && nowNanos - checkedNanos < options.electionTimeout().toNanos());
+        if (inFlight || !applier.hasSessions()) {
+            return;
+        }
+        checking = true;
+        checkedNanos = nowNanos;
+        long idleMillis = Math.max(1, options.sessionTimeout().toMillis());
+        applier.checkIdleSessions(
+                entryMillis,
+                idleMillis,
+                needsEntry -> {
+                    if (needsEntry) {
+                        proposedAtIndex = appliedIndex;
+                        proposer.accept(new SessionChange.Expire(idleMillis).encode());
+                    }
+                    checking = false;
+                });
     }
 }

@@ -5,6 +5,8 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.time.LogClock;
+import dev.lockstep.raft.spi.Clock;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,7 @@ public final class GroupView {
     private volatile int pendingProposals;
     private volatile long snapshotIndex;
     private volatile @Nullable String noLeaderCause;
+    private volatile @Nullable LogClock logClock;
 
     /** A consistent view of the role, term, leader and fault. */
     public record RoleView(
@@ -136,6 +139,16 @@ public final class GroupView {
         if (!Objects.equals(noLeaderCause, cause)) {
             noLeaderCause = cause;
         }
+    }
+
+    public void logClock(LogClock clock) {
+        logClock = clock;
+    }
+
+    /** Returns the current log time, or the wall clock until the replica is open. */
+    public long logTimeMillis(Clock hostClock) {
+        LogClock known = logClock;
+        return known == null ? hostClock.wallMillis() : known.millisAt(hostClock.nanoTime());
     }
 
     public void applied(long index) {

@@ -23,6 +23,7 @@ import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
+import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
@@ -100,6 +101,10 @@ public final class GroupHandle implements PendingCall.Group {
     @Override
     public GroupView view() {
         return view;
+    }
+
+    public Clock clock() {
+        return host.clock();
     }
 
     /** Returns the entry point for administrative requests. */

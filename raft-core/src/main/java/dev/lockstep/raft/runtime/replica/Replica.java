@@ -22,6 +22,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.monitor.ClockOffsetWarning;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
@@ -31,6 +32,7 @@ import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
+import dev.lockstep.raft.runtime.time.LogClockSync;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
@@ -77,6 +79,8 @@ public final class Replica implements SnapshotOwner {
     final ReplicaRequests requests;
     final ReplicaMessages messages;
     final ReplicaEffects effects;
+    final LogClockSync logTime;
+    private final ClockOffsetWarning clockWarning;
     private final ReplicaQuiescence quiescence;
     private final DeadlineTimer timer;
     private final TimerBarrier timerBarrier;
@@ -127,6 +131,9 @@ public final class Replica implements SnapshotOwner {
                         again -> host.after(options.heartbeatInterval().toNanos(), again));
         this.options = options;
         this.view = handle.view();
+        this.logTime = new LogClockSync(core, host.clock(), messages::sendSoon);
+        this.clockWarning = new ClockOffsetWarning(group, handle.log());
+        view.logClock(logTime.clock());
         this.publisher = new StatusPublisher(group, core.self(), view, listener, handle.log());
         this.peerList = new PeerListCheck(core, handle);
         this.writes = new ReplicaWrites(group, this, core, host, turn);
@@ -288,14 +295,15 @@ public final class Replica implements SnapshotOwner {
             try {
                 long now = host.clock().nanoTime();
                 long wallMillis = host.clock().wallMillis();
+                long logMillis = logTime.advance(now, wallMillis);
                 if (hostStalled(now)) {
-                    core.step(now, wallMillis, new Event.StoodStill());
+                    core.step(now, wallMillis, logMillis, new Event.StoodStill());
                 }
-                core.step(now, wallMillis, event);
+                core.step(now, wallMillis, logMillis, event);
                 // After the event, which may be the response that keeps the leader from stepping
                 // down at this heartbeat.
                 if (core.role() == Role.LEADER && wakeNanos() <= now) {
-                    core.step(now, wallMillis, Event.Beat.INSTANCE);
+                    core.step(now, wallMillis, logMillis, Event.Beat.INSTANCE);
                 }
             } catch (Throwable e) {
                 haltOnBug(e);
@@ -357,7 +365,7 @@ public final class Replica implements SnapshotOwner {
         drainNanos = now;
         messages.reportUnsent();
         expire(now);
-        sessionExpiry.drain(now, core.timestampMillis(now, host.clock().wallMillis()));
+        followLogTime(now);
         runEffects(() -> offer(now));
         reads.run(applyTracker.submittedIndex(), applier.queries()::query);
         updateView();
@@ -394,6 +402,14 @@ public final class Replica implements SnapshotOwner {
         publisher.updateLeadership(established ? core.term() : 0);
     }
 
+    private void followLogTime(long now) {
+        long wallMillis = host.clock().wallMillis();
+        long logMillis = logTime.advance(now, wallMillis);
+        logTime.askLeaderIfDue(now);
+        clockWarning.measured(now, logMillis - wallMillis);
+        sessionExpiry.drain(now, logMillis, core.appliedIndex());
+    }
+
     private void updateView() {
         view.update(core, proposals.unfinished());
     }
@@ -427,14 +443,14 @@ public final class Replica implements SnapshotOwner {
         }
         proposals.resume(now);
         if (now >= proposals.holdUntilNanos()) {
-        proposals.offerAll(
-                proposal ->
-                        step(
-                                new Event.Propose(
-                                        Ticket.local(proposal.id()),
-                                        proposal.kind,
-                                        proposal.payload())));
-}
+            proposals.offerAll(
+                    proposal ->
+                            step(
+                                    new Event.Propose(
+                                            Ticket.local(proposal.id()),
+                                            proposal.kind,
+                                            proposal.payload())));
+        }
         if (effects.role() != Role.LEADER) {
             long timeout = options.electionTimeout().toNanos() / 2;
             reads.retry(now - timeout);

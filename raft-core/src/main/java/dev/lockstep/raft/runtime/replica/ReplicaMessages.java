@@ -8,9 +8,11 @@ import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
@@ -57,6 +59,12 @@ final class ReplicaMessages {
                     replica.replies.to(from, request.id()),
                     replica.handle.nextId(),
                     request.change());
+        } else if (message instanceof RequestLogTime request) {
+            if (!replica.isStopped()) {
+                replica.logTime.onRequest(from, request);
+            }
+        } else if (message instanceof LogTimeReply reply) {
+            replica.logTime.onReply(from, reply);
         } else if (message instanceof CountCopies count) {
             ReplyCompletion answer = replica.replies.to(from, count.id());
             if (replica.leads()) {
@@ -118,6 +126,7 @@ final class ReplicaMessages {
     }
 
     void send(Effect.Send effect) {
+        replica.logTime.beforeSending(effect.to(), effect.message());
         if (!send(effect.to(), effect.message())
                 && effect.message() instanceof AppendEntries append) {
             unsent.add(new Event.Unsent(effect.to(), append));

@@ -153,6 +153,13 @@ final class GroupMeters {
                 "lockstep.group.lag",
                 "Entries that the slowest peer has not acknowledged, as of the previous scrape",
                 new Lag(host, id)::read);
+        registered.gauge(
+                "lockstep.group.clock.offset.seconds",
+                "Log time minus this host's wall clock",
+                () -> {
+                    RaftGroup group = host.group(id.name());
+                    return group == null ? Double.NaN : group.clockOffsetMillis() / 1e3;
+                });
     }
 
     private void of(

@@ -91,7 +91,18 @@ final class HostMeters {
                 "lockstep.ready",
                 "1 if the readiness check passes",
                 () -> host.health().isReady() ? 1 : 0);
+        registered.gauge(
+                "lockstep.clock.offset.seconds",
+                "Largest distance between a group's log time and this host's wall clock",
+                () -> largestClockOffsetMillis(host) / 1e3);
         sums(host);
+    }
+
+    private static long largestClockOffsetMillis(RaftHost host) {
+        return host.groups().stream()
+                .mapToLong(group -> Math.abs(group.clockOffsetMillis()))
+                .max()
+                .orElse(0);
     }
 
     private void sums(RaftHost host) {

@@ -16,11 +16,13 @@ import dev.lockstep.raft.message.HostQuestion;
 import dev.lockstep.raft.message.InstallPosition;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.LeaderClaim;
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ReadIndexReply;
 import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.RequestSleep;
@@ -148,6 +150,8 @@ public final class Samples {
             case 27 -> new HostAnswer(number(random), number(random), claims(random));
             case 28 -> new RequestChange(number(random), change(random));
             case 29 -> new CountCopies(number(random), index);
+            case 30 -> new RequestLogTime(number(random));
+            case 31 -> new LogTimeReply(number(random), number(random), random.nextBoolean());
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

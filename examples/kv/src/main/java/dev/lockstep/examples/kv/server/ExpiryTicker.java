@@ -4,7 +4,6 @@ import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.examples.kv.store.Request;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.spi.Clock;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,14 +18,12 @@ final class ExpiryTicker implements AutoCloseable {
 
     private final RaftGroup group;
     private final KvStore store;
-    private final Clock clock;
     private volatile boolean inFlight;
     private @Nullable ScheduledFuture<?> timer;
 
-    ExpiryTicker(RaftGroup group, KvStore store, Clock clock) {
+    ExpiryTicker(RaftGroup group, KvStore store) {
         this.group = group;
         this.store = store;
-        this.clock = clock;
     }
 
     void runOn(EventLoop loop) {
@@ -37,7 +34,7 @@ final class ExpiryTicker implements AutoCloseable {
 
     @SuppressWarnings("FutureReturnValueIgnored") // the next tick retries after a failure
     void tick() {
-        boolean isDue = store.counts().earliestDeadlineMillis() <= clock.wallMillis();
+        boolean isDue = store.counts().earliestDeadlineMillis() <= group.logTimeMillis();
         if (!isDue || inFlight || group.status().role() != Role.LEADER) {
             return;
         }

@@ -118,9 +118,7 @@ public final class KvServer implements AutoCloseable {
         }
         this.listening = bound.channel();
         serverContext.setPort(port());
-        this.ticker =
-                new ExpiryTicker(
-                        serverContext.group(), serverContext.store(), serverContext.clock());
+        this.ticker = new ExpiryTicker(serverContext.group(), serverContext.store());
         ticker.runOn(loops.next());
     }
 
@@ -203,7 +201,7 @@ public final class KvServer implements AutoCloseable {
             this.serverContext = serverContext;
             this.channels = channels;
             this.timeout = timeout;
-            this.store = new ReplicatedStore(serverContext.group(), serverContext.clock());
+            this.store = new ReplicatedStore(serverContext.group());
             this.table = CommandTable.create();
         }
 

@@ -10,7 +10,6 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftGroup;
-import dev.lockstep.raft.spi.Clock;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,11 +21,9 @@ final class ReplicatedStore {
     private static final long NO_CLOCK = 0;
 
     private final RaftGroup group;
-    private final Clock clock;
 
-    ReplicatedStore(RaftGroup group, Clock clock) {
+    ReplicatedStore(RaftGroup group) {
         this.group = group;
-        this.clock = clock;
     }
 
     /**
@@ -44,7 +41,7 @@ final class ReplicatedStore {
                     .whenComplete((stamped, failure) -> recordOutcome(session, stamped, failure))
                     .thenApply(stamped -> BatchResult.read(stamped.answer()));
         }
-        return query(clock.wallMillis(), reads)
+        return query(group.logTimeMillis(), reads)
                 .thenCompose(
                         answer ->
                                 BatchResult.needsLog(answer)

@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keyspace as seen by a query, which has no log timestamp of its own.
  *
- * <p>The keyspace is correct as of log time, but log time does not advance in an idle cluster, so
- * an expired key would stay visible forever. The reader therefore supplies its own clock. If time
- * could change the result (a key has expired by that clock, or the result is a time to live),
- * {@link #needsLog} becomes true. The read must then be repeated through the log, where the
+ * <p>The keyspace is correct as of the last command, and an idle cluster applies none, so an
+ * expired key would stay visible forever. The reader therefore supplies its estimate of log time.
+ * If time could change the result (a key has expired by that estimate, or the result is a time to
+ * live), {@link #needsLog} becomes true. The read must then be repeated through the log, where the
  * leader's timestamp decides for all replicas.
  *
- * <p>The reader's clock has no other effect. A wrong clock costs a log entry, or keeps a key
- * visible until log time advances; it never gives two readers inconsistent results.
+ * <p>The estimate has no other effect. A wrong one costs a log entry, or keeps a key visible until
+ * log time advances; it never gives two readers inconsistent results.
  */
 final class ExpiryAwareReadView implements ReadView {
     private final Keyspace space;

@@ -78,7 +78,7 @@ public sealed interface Request {
      * A query that runs reads. The result is a {@link BatchResult}, which is empty if the first
      * read must go through the log.
      *
-     * @param readerMillis the querying node's clock; see {@link ExpiryAwareReadView}
+     * @param readerMillis the querying node's log time; see {@link ExpiryAwareReadView}
      */
     record Query(long readerMillis, List<Read> reads) implements Request {
         static final byte KIND = 3;

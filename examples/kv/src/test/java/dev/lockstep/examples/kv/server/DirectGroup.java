@@ -166,6 +166,11 @@ public final class DirectGroup implements RaftGroup {
     }
 
     @Override
+    public long logTimeMillis() {
+        return clock.wallMillis();
+    }
+
+    @Override
     public GroupId id() {
         return GroupId.of("kv");
     }

@@ -16,7 +16,7 @@ class ExpiryTickerTest {
     private final ManualClock clock = new ManualClock();
     private final KvStore store = new KvStore();
     private final DirectGroup group = new DirectGroup(store, clock);
-    private final ExpiryTicker ticker = new ExpiryTicker(group, store, clock);
+    private final ExpiryTicker ticker = new ExpiryTicker(group, store);
 
     @Test
     void proposesOnlyWhileAKeyIsExpired() {

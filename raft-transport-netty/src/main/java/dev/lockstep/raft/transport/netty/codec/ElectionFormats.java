@@ -2,7 +2,9 @@ package dev.lockstep.raft.transport.netty.codec;
 
 import static dev.lockstep.raft.transport.netty.codec.AppendEntriesFormat.position;
 
+import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.Resignation;
@@ -11,12 +13,33 @@ import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 
-/** Maps the election and leadership transfer messages to the generated classes. */
+/** Maps the election, leadership transfer and log time messages to the generated classes. */
 final class ElectionFormats {
 
     private ElectionFormats() {}
 
+    private static void addLogTime(MessageFormats formats) {
+        formats.generated(
+                Wire.Envelope.REQUEST_LOG_TIME_FIELD_NUMBER,
+                RequestLogTime.class,
+                Wire.RequestLogTime.getDefaultInstance(),
+                m -> Wire.RequestLogTime.newBuilder().setSentNanos(m.sentNanos()).build(),
+                w -> new RequestLogTime(w.getSentNanos()));
+        formats.generated(
+                Wire.Envelope.LOG_TIME_REPLY_FIELD_NUMBER,
+                LogTimeReply.class,
+                Wire.LogTimeReply.getDefaultInstance(),
+                m ->
+                        Wire.LogTimeReply.newBuilder()
+                                .setSentNanos(m.sentNanos())
+                                .setMillis(m.millis())
+                                .setConfirmed(m.confirmed())
+                                .build(),
+                w -> new LogTimeReply(w.getSentNanos(), w.getMillis(), w.getConfirmed()));
+    }
+
     static void addTo(MessageFormats formats) {
+        addLogTime(formats);
         formats.generated(
                 Wire.Envelope.REQUEST_PRE_VOTE_FIELD_NUMBER,
                 RequestPreVote.class,

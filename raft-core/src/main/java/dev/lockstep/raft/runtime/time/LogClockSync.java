@@ -1,0 +1,111 @@
+package dev.lockstep.raft.runtime.time;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.message.LogTimeReply;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.RequestLogTime;
+import dev.lockstep.raft.message.RequestPreVote;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.spi.Clock;
+import java.util.function.BiConsumer;
+
+/**
+ * Keeps a replica's {@link LogClock} in step with its group. Entries alone cannot do that: a
+ * replica that restarts or joins does not know how old the last one is.
+ *
+ * <p>The exchange bypasses the core and has no timer, so it never ends quiescence. Nothing waits
+ * for a reply, because older versions send none. Confined to the core loop.
+ */
+public final class LogClockSync {
+    private static final long INTERVAL_NANOS = 10_000_000_000L;
+
+    /** A reply that takes longer is too imprecise to end the retries. */
+    private static final long RETRY_NANOS = 250_000_000;
+
+    private final RaftCore core;
+    private final Clock hostClock;
+    private final BiConsumer<ReplicaId, Message> sender;
+    private final LogClock clock;
+
+    /** Whether this replica has led, or has received a confirmed time promptly. */
+    private boolean precise;
+
+    private long askedTerm;
+    private long askedNanos;
+    private long waitNanos;
+
+    public LogClockSync(RaftCore core, Clock hostClock, BiConsumer<ReplicaId, Message> sender) {
+        this.core = core;
+        this.hostClock = hostClock;
+        this.sender = sender;
+        long wallMillis = hostClock.wallMillis(); // first, so that a pause cannot put time ahead
+        this.clock = new LogClock(hostClock.nanoTime(), wallMillis, core.newestTimestampMillis());
+    }
+
+    public LogClock clock() {
+        return clock;
+    }
+
+    /** Updates the clock from the core's role and log, and returns the log time. */
+    public long advance(long nowNanos, long wallMillis) {
+        if (core.role() == Role.LEADER) {
+            precise = true;
+            clock.lead(nowNanos, wallMillis);
+        } else {
+            clock.follow(nowNanos);
+        }
+        clock.observe(nowNanos, core.newestTimestampMillis());
+        return clock.millisAt(nowNanos);
+    }
+
+    /** Asks each new leader for its time, retries with backoff, and then asks periodically. */
+    public void askLeaderIfDue(long nowNanos) {
+        ReplicaId leader = core.leader();
+        if (leader == null || core.role() != Role.FOLLOWER) {
+            return;
+        }
+        if (askedTerm != core.term()) {
+            askedTerm = core.term();
+            waitNanos = RETRY_NANOS;
+        } else if (nowNanos - askedNanos >= waitNanos && !core.isAsleep()) {
+            waitNanos = Math.min(2 * waitNanos, INTERVAL_NANOS);
+        } else {
+            return;
+        }
+        askedNanos = nowNanos;
+        sender.accept(leader, new RequestLogTime(nowNanos));
+    }
+
+    /**
+     * Sends a request ahead of a vote request, so that the voter's time arrives before its vote.
+     */
+    public void beforeSending(ReplicaId to, Message message) {
+        if (!precise && (message instanceof RequestPreVote || message instanceof RequestVote)) {
+            sender.accept(to, new RequestLogTime(hostClock.nanoTime()));
+        }
+    }
+
+    public void onRequest(ReplicaId from, RequestLogTime request) {
+        long now = hostClock.nanoTime();
+        advance(now, hostClock.wallMillis());
+        sender.accept(from, clock.reply(request.sentNanos(), now));
+    }
+
+    public void onReply(ReplicaId from, LogTimeReply reply) {
+        if (core.role() == Role.LEADER) {
+            return; // entries already carry this replica's time
+        }
+        long now = hostClock.nanoTime();
+        boolean fromLeader = from.equals(core.leader());
+        if (clock.adjust(from.node(), fromLeader, reply, now)
+                && now - reply.sentNanos() <= RETRY_NANOS) {
+            precise = true;
+            if (fromLeader) {
+                waitNanos = INTERVAL_NANOS;
+            }
+        }
+        clock.observe(now, core.newestTimestampMillis());
+    }
+}
