@@ -36,7 +36,13 @@ final class Keys {
                     key("host-cache-bytes", (b, v) -> b.hostCacheBytes(intBytes(v))),
                     key("max-pending-bytes", (b, v) -> b.maxPendingBytes(intBytes(v))),
                     key("host-pending-bytes", (b, v) -> b.hostPendingBytes(intBytes(v))),
-                    key("snapshot-bytes", (b, v) -> b.snapshotBytes(intBytes(v))),
+                    key(
+                            "snapshot-bytes",
+                            (b, v) ->
+                                    b.snapshotBytes(
+                                            isAuto(v)
+                                                    ? RaftOptions.AUTO_SNAPSHOT_BYTES
+                                                    : intBytes(v))),
                     key("snapshot-entries", (b, v) -> b.snapshotEntries(integer(v))),
                     key("kept-log-bytes", (b, v) -> b.keptLogBytes(intBytes(v))),
                     key("snapshot-chunk-bytes", (b, v) -> b.snapshotChunkBytes(intBytes(v))),
@@ -125,6 +131,10 @@ final class Keys {
     record Key<T>(String name, BiFunction<T, Object, T> setter) {}
 
     private Keys() {}
+
+    private static boolean isAuto(Object value) {
+        return Values.text(value).equalsIgnoreCase("auto");
+    }
 
     private static <T> Key<T> key(String name, BiFunction<T, Object, T> setter) {
         return new Key<>(name, setter);

@@ -106,12 +106,15 @@ final class StorageDispatcher {
     void onSnapshotEvent(SnapshotEvent event) {
         if (event instanceof SnapshotEvent.Taken taken) {
             state.snapshotTaker.onTaken(taken.meta());
+        } else if (event instanceof SnapshotEvent.Measured measured) {
+            state.snapshotTaker.onMeasured(measured.meta(), measured.bytes());
         } else if (event instanceof SnapshotEvent.Failed) {
             state.snapshotTaker.onFailed();
         } else if (event instanceof SnapshotEvent.Stored stored) {
             state.snapshotFetcher.onStored(stored);
         } else if (event instanceof SnapshotEvent.Received received) {
             state.snapshotFetcher.onEnd(received.id());
+            state.snapshotTaker.onMeasured(received.meta(), received.id().bytes());
             state.snapshotInstaller.install(received.meta());
         } else if (event instanceof SnapshotEvent.Unusable unusable) {
             state.snapshotFetcher.onEnd(unusable.id());

@@ -34,7 +34,8 @@ import java.time.Duration;
  *     64 MiB
  * @param hostPendingBytes the limit on the pending proposals and reads of all groups on a host.
  *     Default: 128 MiB
- * @param snapshotBytes the log bytes applied between automatic snapshots. Default: 64 MiB
+ * @param snapshotBytes the log bytes applied between automatic snapshots. Default: {@link
+ *     #AUTO_SNAPSHOT_BYTES}
  * @param snapshotEntries the number of entries applied between automatic snapshots. Default: 0 (no
  *     limit)
  * @param keptLogBytes the approximate amount of log retained before the latest snapshot. Default:
@@ -83,6 +84,13 @@ public record RaftOptions(
         int clockDriftPpm,
         Duration sleepAfter,
         int electionPriority) {
+    /**
+     * The value of {@code snapshotBytes} that scales the interval with the state. A snapshot is due
+     * after at least 64 MiB of log, once the commands add up to the size of the last snapshot. The
+     * value is one more than 64 MiB, so that an explicit 64 MiB is a fixed interval.
+     */
+    public static final int AUTO_SNAPSHOT_BYTES = (64 << 20) + 1;
+
     /** Keeps twice a duration, in nanoseconds, within the range of a long. */
     private static final Duration MAX_DURATION = Duration.ofDays(36_500);
 
@@ -104,7 +112,7 @@ public record RaftOptions(
                     128 * MIB,
                     64 * MIB,
                     128 * MIB,
-                    64 * MIB,
+                    AUTO_SNAPSHOT_BYTES,
                     0,
                     16 * MIB,
                     MIB,
@@ -387,8 +395,8 @@ public record RaftOptions(
         }
 
         /**
-         * Sets the log bytes applied between automatic snapshots. Use {@link Integer#MAX_VALUE} to
-         * make snapshots as rare as possible. Default: 64 MiB.
+         * Sets a fixed number of log bytes applied between automatic snapshots, whatever their
+         * size. Default: {@link RaftOptions#AUTO_SNAPSHOT_BYTES}, which scales with the state.
          */
         public Builder snapshotBytes(int value) {
             snapshotBytes = value;

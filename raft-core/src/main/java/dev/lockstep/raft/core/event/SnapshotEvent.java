@@ -17,6 +17,9 @@ public sealed interface SnapshotEvent {
     /** {@link SnapshotTask.Take} succeeded: the file and its name are durable. */
     record Taken(SnapshotMeta meta) implements SnapshotEvent {}
 
+    /** Reports the file size of a recovered snapshot, or of one just before {@link Taken}. */
+    record Measured(SnapshotMeta meta, long bytes) implements SnapshotEvent {}
+
     /** {@link SnapshotTask.Take} failed. */
     record Failed(SnapshotMeta meta) implements SnapshotEvent {}
 

@@ -24,6 +24,9 @@ public sealed interface SnapshotTask {
         void abandon(Abandon work);
 
         void drop(Drop work);
+
+        /** Does nothing by default, because the protocol does not depend on the warning. */
+        default void warnOfLag(WarnOfLag work) {}
     }
 
     /**
@@ -76,6 +79,28 @@ public sealed interface SnapshotTask {
         @Override
         public void runOn(Runner runner) {
             runner.storeChunk(this);
+        }
+    }
+
+    /**
+     * Tells the operator that a follower cannot catch up.
+     *
+     * @param backlogBytes the approximate size of the commands that it has to replay
+     * @param stateBytes the size of a snapshot of the state
+     */
+    record WarnOfLag(ReplicaId follower, Cause cause, long backlogBytes, long stateBytes)
+            implements SnapshotTask {
+        /** With every cause but the first, the log is no longer retained for the follower. */
+        public enum Cause {
+            FALLING_BEHIND,
+            TOO_FAR_BEHIND,
+            SILENT,
+            LOW_SPACE
+        }
+
+        @Override
+        public void runOn(Runner runner) {
+            runner.warnOfLag(this);
         }
     }
 

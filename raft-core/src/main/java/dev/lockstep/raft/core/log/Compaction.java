@@ -75,6 +75,11 @@ public final class Compaction {
         return marks.size();
     }
 
+    /** Returns the index of the latest possible compaction point. */
+    public long lastMark() {
+        return marks.getLast().index();
+    }
+
     public long bytesSinceLast() {
         return bytes - bytesAtLast;
     }

@@ -186,11 +186,19 @@ public final class SnapshotCatalog {
     }
 
     void dropOld() {
+        dropOld(Long.MAX_VALUE);
+    }
+
+    /** Deletes old snapshots, but keeps those from an index on if their download has begun. */
+    void dropOld(long neededFrom) {
         long patience = PINNED_TIMEOUTS * env.electionTimeoutNanos();
         long newest = newestIndex();
         held.removeIf(
                 old -> {
-                    boolean pinned = old.fetched && env.now() - old.fetchedNanos < patience;
+                    boolean pinned =
+                            old.fetched
+                                    && (env.now() - old.fetchedNanos < patience
+                                            || old.position().index() >= neededFrom);
                     if (old.position().index() == newest || pinned) {
                         return false;
                     }

@@ -6,7 +6,6 @@ import dev.lockstep.raft.core.log.Compaction;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.log.LogTruncator;
 import dev.lockstep.raft.core.log.LogView;
-import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
@@ -20,9 +19,6 @@ import dev.lockstep.raft.model.SnapshotMeta;
  * state and cannot be fetched. A full snapshot is taken when a peer requests one.
  */
 public final class SnapshotTaker {
-    /** The most log retained for a follower that fetches a snapshot, in snapshot intervals. */
-    private static final long MAX_RETAINED_INTERVALS = 4;
-
     private final Environment env;
     private final TermState terms;
     private final Outbox outbox;
@@ -33,7 +29,8 @@ public final class SnapshotTaker {
     private final LogTruncator truncator;
     private final SnapshotCatalog snapshots;
     private final SnapshotInstaller snapshotInstaller;
-    private final SnapshotRole role;
+    private final SnapshotInterval interval;
+    private final LogRetention retention;
 
     private boolean wanted;
 
@@ -42,6 +39,9 @@ public final class SnapshotTaker {
 
     /** Whether the next compaction should retain no log tail. */
     private boolean dropTail;
+
+    /** Whether the last compaction left entries for a follower. */
+    private boolean retaining;
 
     public SnapshotTaker(
             Environment env,
@@ -65,7 +65,8 @@ public final class SnapshotTaker {
         this.truncator = truncator;
         this.snapshots = snapshots;
         this.snapshotInstaller = snapshotInstaller;
-        this.role = role;
+        this.interval = new SnapshotInterval(env.options(), env.durableState() != null);
+        this.retention = new LogRetention(env, outbox, log, compaction, role);
     }
 
     /** Returns whether no snapshot is requested. */
@@ -93,8 +94,24 @@ public final class SnapshotTaker {
         stateWanted = false; // the peer repeats its request
     }
 
-    /** Takes a snapshot of all dispatched entries if one is due. */
+    /** Records the size of a snapshot that was taken, fetched or recovered. */
+    public void onMeasured(SnapshotMeta meta, long bytes) {
+        if (meta.position().index() >= snapshots.newestIndex()) {
+            interval.measured(meta, bytes);
+            if (!meta.byReference()) {
+                retention.stateMeasured(bytes);
+            }
+        }
+    }
+
+    /**
+     * Frees what followers no longer need, and takes a snapshot of all dispatched entries if due.
+     */
     public void takeIfDue() {
+        if (retention.update() && retaining && !dropTail) {
+            compactLog(snapshots.newestIndex());
+            snapshots.dropOld(retention.oldestSnapshotNeeded());
+        }
         long index = commits.dispatched();
         boolean withState = stateWanted && reachesDurableState(index);
         boolean due = wanted || withState || isEnough(index);
@@ -131,9 +148,7 @@ public final class SnapshotTaker {
 
     /** Returns whether enough was dispatched since the last snapshot. */
     private boolean isEnough(long index) {
-        int entries = env.options().snapshotEntries();
-        return compaction.bytesSinceLast() >= env.options().snapshotBytes()
-                || (entries > 0 && index - compaction.lastIndex() >= entries);
+        return interval.isReached(index - compaction.lastIndex(), compaction.bytesSinceLast());
     }
 
     public void onTaken(SnapshotMeta meta) {
@@ -158,7 +173,7 @@ public final class SnapshotTaker {
         }
         configurations.forgetBefore(meta.position().index());
         compactLog(meta.position().index());
-        snapshots.dropOld();
+        snapshots.dropOld(retention.oldestSnapshotNeeded());
     }
 
     /** Pins the snapshot until the peer has had time to repeat its request. */
@@ -180,29 +195,14 @@ public final class SnapshotTaker {
     }
 
     private void compactLog(long snapshot) {
-        long needed = compactionLimit(snapshot);
+        boolean unusedReleased = retention.update();
+        long needed = retention.compactionLimit(snapshot, dropTail);
+        retaining = needed < snapshot;
         long cut = compaction.cut(needed);
         if (dropTail) {
             dropTail = false;
             cut = needed;
         }
         truncator.compactTo(cut);
-    }
-
-    /**
-     * Returns the highest index that may be compacted. A follower that fetches a snapshot needs the
-     * entries after it, and would never catch up if snapshots were taken faster than they are sent.
-     * Those entries are retained up to a size limit, and only for responsive followers.
-     */
-    private long compactionLimit(long snapshot) {
-        long needed = snapshot;
-        for (Progress follower : role.followers()) {
-            boolean alive = env.now() - follower.heardNanos() < env.electionTimeoutNanos();
-            if (alive && follower.fetching() != 0) {
-                needed = Math.min(needed, follower.fetching());
-            }
-        }
-        long most = MAX_RETAINED_INTERVALS * env.options().snapshotBytes();
-        return compaction.between(needed, snapshot) <= most ? needed : snapshot;
     }
 }

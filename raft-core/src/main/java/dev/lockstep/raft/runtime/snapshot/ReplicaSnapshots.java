@@ -78,9 +78,28 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 store,
                 recovered,
                 () -> {
+                    reportSize(recovered);
                     then.run();
                     writeLoop.execute(() -> deleteBefore(recovered.position()));
                 });
+    }
+
+    /** Runs on the apply thread, so that the core learns the size before the log is replayed. */
+    private void reportSize(SnapshotMeta recovered) {
+        try {
+            for (SnapshotId id : store.list(group)) {
+                if (id.position().equals(recovered.position())) {
+                    replica.post(() -> measured(recovered, id));
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            log.warn(
+                    LOG, "{}: could not read the snapshot's size; the next may be early", group, e);
+        }
+    }
+
+    private void measured(SnapshotMeta meta, SnapshotId id) {
+        replica.step(new Event.Snapshots(new SnapshotEvent.Measured(meta, id.bytes())));
     }
 
     /**
@@ -130,7 +149,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             if (isWanted() && (!meta.byReference() || syncStore(meta))) {
                 SnapshotId id = store.write(group, meta, whileWanted(state));
                 log.info(LOG, "{}: snapshot {} is durable", group, id);
-                replica.post(() -> taken(meta));
+                replica.post(() -> taken(meta, id));
             }
         } catch (Throwable e) {
             if (isWanted()) {
@@ -178,7 +197,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         };
     }
 
-    private void taken(SnapshotMeta meta) {
+    private void taken(SnapshotMeta meta, SnapshotId id) {
+        measured(meta, id);
         applier.snapshotIsDurable(meta.position().index());
         replica.step(new Event.Snapshots(new SnapshotEvent.Taken(meta)));
         reached(meta.position().index());
@@ -255,6 +275,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     @Override
     public void abandon(SnapshotTask.Abandon task) {
         chunks.abandon(task);
+    }
+
+    @Override
+    public void warnOfLag(SnapshotTask.WarnOfLag task) {
+        log.warn(LOG, "{}: {}", group, LagWarning.text(task));
     }
 
     // ---- deleting ----
