@@ -50,6 +50,7 @@ public final class SimulatedNetwork {
     private Predicate<Message> mayRepeat = message -> true;
     private @Nullable WireFrames frames;
     private long defaultBytesPerSecond;
+    private int payloadScale = 1;
     private long sent;
     private long dropped;
     private long duplicated;
@@ -88,6 +89,17 @@ public final class SimulatedNetwork {
      */
     public void setBandwidth(NodeId from, NodeId to, long bytesPerSecond) {
         wire(new Link(from, to)).bytesPerSecond = checkBandwidth(bytesPerSecond);
+    }
+
+    /**
+     * Makes each byte of a command or snapshot use the bandwidth of {@code factor} bytes, so that
+     * small payloads can represent large ones. Headers are not scaled. The default is 1.
+     */
+    public void setPayloadScale(int factor) {
+        if (factor < 1) {
+            throw new IllegalArgumentException("payload scale must be at least 1: " + factor);
+        }
+        payloadScale = factor;
     }
 
     private static long checkBandwidth(long bytesPerSecond) {
@@ -272,7 +284,7 @@ public final class SimulatedNetwork {
         }
         throttled.send(
                 Lane.of(message),
-                frames.size(envelope),
+                frames.size(envelope) + (payloadScale - 1) * PayloadBytes.of(message),
                 () -> transmitted(from, target, wire, envelope));
     }
 
