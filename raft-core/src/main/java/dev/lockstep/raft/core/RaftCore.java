@@ -11,6 +11,7 @@ import dev.lockstep.raft.core.role.RaftState;
 import dev.lockstep.raft.core.role.RoleManager;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Readiness;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.HardState;
@@ -168,11 +169,23 @@ public final class RaftCore {
         }
         if (roles.fault() == null) {
             state.snapshotInstaller.installPending();
+            updateReadiness();
         }
         if (roles.fault() == null && roles.current().deadlineNanos() <= state.env.now()) {
             roles.current().onDeadline();
         }
         assert roles.fault() != null || invariants.hold();
+    }
+
+    private void updateReadiness() {
+        long applied = state.commits.applied();
+        boolean lacksState = applied < state.log.base().index() || state.corrupt.exist();
+        readiness().update(applied, state.commits.committed(), state.log.lastIndex(), lacksState);
+    }
+
+    /** Returns the readiness estimate, to which the host reports opening and closing. */
+    public Readiness readiness() {
+        return state.health.readiness;
     }
 
     /**

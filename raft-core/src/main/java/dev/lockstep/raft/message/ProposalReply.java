@@ -21,6 +21,8 @@ public record ProposalReply(long term, long id, Outcome outcome, long index, Pay
         DONE,
         /**
          * Nothing was appended, because the replica is not the leader. Retry with the next leader.
+         * A leader also gives this outcome, with an explanation, to a membership change that cannot
+         * start yet.
          */
         NOT_LEADER,
         /** Nothing was appended, because the leader's backlog is too large. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.core.membership.Reconfiguration;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -11,7 +12,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Requests that the local replica be added as a voter, retrying until it is a member. */
+/**
+ * Requests that the local replica be added as a voter, retrying until a leader confirms that it is
+ * a member.
+ */
 final class GroupJoiner {
     private static final Logger LOG = LoggerFactory.getLogger(GroupJoiner.class);
 
@@ -26,15 +30,19 @@ final class GroupJoiner {
     }
 
     void request() {
+        long retryNanos =
+                group.coreLoop().clock().nanoTime()
+                        + group.options().proposalTimeout().toNanos() / 2;
         CompletableFuture<?> unused =
                 group.operator()
                         .changeMembers(change)
-                        .whenComplete((made, cause) -> onOutcome(cause));
+                        .whenComplete((made, cause) -> onOutcome(cause, retryNanos));
     }
 
     /** After a restart the request fails, because the replica is already a member. */
-    private void onOutcome(@Nullable Throwable cause) {
+    private void onOutcome(@Nullable Throwable cause, long retryNanos) {
         if (cause == null
+                || String.valueOf(cause.getMessage()).endsWith(Reconfiguration.ALREADY_MEMBER)
                 || isFinished(group.view(), node)
                 || group.lifecycle().rejection() != null) {
             return;
@@ -42,19 +50,31 @@ final class GroupJoiner {
         group.log()
                 .warn(
                         LOG,
-                        "{} has not joined group {} yet and will retry: {}",
+                        "{} is not confirmed as a member of group {} yet and will retry: {}",
                         node,
                         group.group(),
                         cause.getMessage());
-        group.coreLoop().after(group.options().proposalTimeout().toNanos() / 2, this::request);
+        long delayNanos = Math.max(0, retryNanos - group.coreLoop().clock().nanoTime());
+        group.coreLoop().after(delayNanos, this::retry);
+    }
+
+    private void retry() {
+        if (!isFinished(group.view(), node)) {
+            request();
+        }
     }
 
     /**
      * Returns whether the replica has halted or is a member, even one that is repairing a fault.
+     * Its own configuration counts only while a leader serves it: it may have been removed while it
+     * was down.
      */
     static boolean isFinished(GroupView view, NodeId node) {
         Configuration known = view.configuration();
         return view.roleView().role() == Role.HALTED
-                || known != null && known.membership().on(node) != null;
+                || known != null
+                        && known.committed()
+                        && view.roleView().leader() != null
+                        && known.membership().on(node) != null;
     }
 }

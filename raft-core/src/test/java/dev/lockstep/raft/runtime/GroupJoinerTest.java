@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.List;
 import java.util.UUID;
@@ -39,6 +40,8 @@ class GroupJoinerTest {
     void aMemberThatRepairsItsLogIsOneAnyway() {
         view.configurationChanged(of("n1", "n2"));
         view.warned(DAMAGED);
+        assertThat(GroupJoiner.isFinished(view, SELF)).as("before a leader serves it").isFalse();
+        view.roleChanged(Role.FOLLOWER, 1, new ReplicaId(NodeId.of("n1"), new UUID(0, 1)));
         assertThat(GroupJoiner.isFinished(view, SELF)).isTrue();
     }
 

@@ -1,10 +1,13 @@
 package dev.lockstep.raft.core.election;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
+import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
@@ -15,39 +18,57 @@ import org.jspecify.annotations.Nullable;
  * One leadership transfer (§3.10). The leader refuses new proposals, brings the target up to date
  * and asks it to campaign. If the target has not taken over within an election timeout, the leader
  * resumes.
+ *
+ * <p>While the target cannot serve, the leader keeps accepting proposals and briefly waits for it.
+ * The leader settles for such a target only if neither it nor any other voter can serve.
  */
 public final class LeaderTransfer {
     private final Environment env;
     private final Outbox outbox;
     private final LogView log;
     private final CommitQueue commits;
+    private final Health health;
+    private final Successors successors;
     private final long id;
-    private final Progress target;
-    private final long deadlineNanos;
 
-    /** When to stop waiting for pending entries to commit. */
-    private final long commitWaitNanos;
+    /** The requested node, or null to follow the best successor until one is asked to campaign. */
+    private final @Nullable NodeId wanted;
 
+    private final long requestedNanos;
+    private Progress target;
+
+    /** When the leader stopped accepting proposals. */
+    private long startedNanos;
+
+    private boolean waiting;
     private boolean asked;
 
-    /** Starts a transfer. A leader stalled for an election timeout does not wait for commits. */
     public LeaderTransfer(
             Environment env,
             Outbox outbox,
             LogView log,
             CommitQueue commits,
-            long id,
-            Progress target,
-            long stalledNanos) {
+            Health health,
+            Successors successors,
+            Event.Transfer request,
+            Progress target) {
         this.env = env;
         this.outbox = outbox;
         this.log = log;
         this.commits = commits;
-        this.id = id;
+        this.health = health;
+        this.successors = successors;
+        this.id = request.id();
+        this.wanted = request.target();
         this.target = target;
-        long timeout = env.electionTimeoutNanos();
-        this.deadlineNanos = env.now() + timeout;
-        this.commitWaitNanos = env.now() + (stalledNanos >= timeout ? 0 : timeout / 4);
+        this.requestedNanos = env.now();
+        this.startedNanos = env.now();
+        this.waiting = !successors.canServe(target);
+    }
+
+    /** Returns whether the target cannot serve yet, so that the leader still accepts proposals. */
+    public boolean isWaiting() {
+        return waiting;
     }
 
     public ReplicaId target() {
@@ -69,15 +90,33 @@ public final class LeaderTransfer {
 
     /**
      * Returns true once, when the target should campaign: it has the whole log and the log is
-     * committed, so that proposers learn their outcomes.
+     * committed, so that proposers learn their outcomes. A leader stalled for an election timeout
+     * does not wait for commits.
+     *
+     * @param changePending whether a requester awaits the outcome of a membership change
      */
-    public boolean advance() {
-        boolean isSettled = commits.committed() == log.lastIndex() || env.now() >= commitWaitNanos;
-        if (!asked && isSettled && target.match() == log.lastIndex()) {
-            asked = true;
-            return true;
+    public boolean advance(boolean changePending) {
+        if (asked) {
+            return false;
         }
-        return false;
+        Progress best = successors.best(wanted);
+        target = best == null ? target : best;
+        startedNanos = waiting ? env.now() : startedNanos;
+        waiting = !successors.canServe(target) && !isLastResort();
+        long timeout = env.electionTimeoutNanos();
+        boolean committed =
+                commits.committed() == log.lastIndex() || env.now() - startedNanos >= timeout / 4;
+        boolean settled = (committed && !changePending) || health.stalledNanos() >= timeout;
+        // A target that is being probed may have restarted since it last reported its health.
+        asked = settled && !waiting && !target.isProbing() && target.match() == log.lastIndex();
+        return asked;
+    }
+
+    private boolean isLastResort() {
+        Progress best = successors.best(null);
+        return env.now() - requestedNanos >= env.electionTimeoutNanos() / 4
+                && !successors.isHealthy(health.stalledMillis())
+                && (best == null || !successors.canServe(best));
     }
 
     /** Returns whether the target is still connected. */
@@ -86,17 +125,20 @@ public final class LeaderTransfer {
     }
 
     public boolean isOver() {
-        return env.now() >= deadlineNanos;
+        long timeout = env.electionTimeoutNanos();
+        return waiting
+                ? env.now() - requestedNanos >= timeout * 3 / 4
+                : env.now() - startedNanos >= timeout;
     }
 
     public void abort() {
+        String reason =
+                waiting
+                        ? " cannot serve yet: it is restoring a snapshot, behind in applying the"
+                                + " log or closing, or its disk is full or stalled; "
+                        : " did not take over in time; ";
         outbox.add(
                 new Effect.TransferAborted(
-                        id,
-                        target.replica
-                                + " did not take over in time; "
-                                + env.self()
-                                + " remains the leader",
-                        asked));
+                        id, target.replica + reason + env.self() + " remains the leader", asked));
     }
 }

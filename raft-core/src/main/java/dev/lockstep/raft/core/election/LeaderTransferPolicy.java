@@ -3,6 +3,7 @@ package dev.lockstep.raft.core.election;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.model.NodeId;
@@ -12,19 +13,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled,
- * or when a voter has a higher priority. The target must be responsive, up to date and not stalled,
- * so load that slows all replicas causes no transfer.
+ * or when a voter has a higher priority. The target must be responsive, up to date and able to
+ * serve, so load that slows all replicas causes no transfer.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */
     public static final long AUTOMATIC_ID = -1;
 
-    private static final long NANOS_PER_MILLI = 1_000_000;
-
     private final Environment env;
     private final Health health;
     private final CommitQueue commits;
     private final ProgressTracker followers;
+    private final Successors successors;
     private long nextStallTransferNanos;
     private long nextPriorityTransferNanos;
 
@@ -34,6 +34,7 @@ public final class LeaderTransferPolicy {
         this.health = health;
         this.commits = commits;
         this.followers = followers;
+        this.successors = new Successors(env, followers);
         // A new leader waits, so two replicas that disagree cannot pass leadership back and forth.
         this.nextStallTransferNanos = env.now();
         this.nextPriorityTransferNanos = env.now() + 2 * env.electionTimeoutNanos();
@@ -61,12 +62,11 @@ public final class LeaderTransferPolicy {
      * back.
      */
     public List<NodeId> substitutes() {
-        long mostStalledNanos = env.electionTimeoutNanos() / 2;
         List<NodeId> found = new ArrayList<>();
         for (Progress follower : followers) {
             if (followers.canLead(follower)
                     && keepsUp(follower)
-                    && follower.stalledMillis() * NANOS_PER_MILLI < mostStalledNanos
+                    && successors.canServe(follower)
                     && follower.priority() == env.options().electionPriority()) {
                 found.add(follower.replica.node());
             }
@@ -86,7 +86,6 @@ public final class LeaderTransferPolicy {
      *     cannot bring it up to date
      */
     private @Nullable Progress healthiest(int abovePriority, boolean atOnce) {
-        long mostStalledNanos = env.electionTimeoutNanos() / 2;
         Progress best = null;
         for (Progress follower : followers) {
             boolean fit =
@@ -94,7 +93,7 @@ public final class LeaderTransferPolicy {
                             && (atOnce
                                     ? follower.match() >= commits.committed()
                                     : keepsUp(follower))
-                            && follower.stalledMillis() * NANOS_PER_MILLI < mostStalledNanos
+                            && successors.canServe(follower)
                             && follower.priority() > abovePriority;
             if (fit && (best == null || follower.isBetterThan(best))) {
                 best = follower;

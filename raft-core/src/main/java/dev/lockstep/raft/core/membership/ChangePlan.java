@@ -205,7 +205,7 @@ final class ChangePlan {
     private String isMember(ReplicaId member) {
         ReplicaId other = known.apply(member.node());
         return other == null
-                ? member + " is already a member"
+                ? member + Reconfiguration.ALREADY_MEMBER
                 : member.node()
                         + " is a member as "
                         + member

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * leader's entry, the earlier leader cannot be elected again.
  */
 public final class Reconfiguration {
+    /** The end of the reason for refusing to add a replica that is a member. */
+    public static final String ALREADY_MEMBER = " is already a member";
+
     /** What a membership change needs from the leader. */
     public interface Leadership {
         /** Appends an entry in the leader's term. */
@@ -108,8 +112,23 @@ public final class Reconfiguration {
                         this::hasCaughtUp);
         String refusal = begin(id, change, plan);
         if (refusal != null) {
-            outbox.add(new Effect.ChangeRefused(id, refusal, plan.lacksNewcomer()));
+            outbox.add(
+                    new Effect.ChangeRefused(
+                            id,
+                            refusal,
+                            plan.lacksNewcomer()
+                                    || change.steps().stream().anyMatch(this::awaitsMeasurement)));
         }
+    }
+
+    /** Even an up-to-date learner must be observed by each leader before it is promoted. */
+    private boolean awaitsMeasurement(MembershipChange.Step step) {
+        ReplicaId member = configurations.membership().on(step.node());
+        return step.action() == MembershipChange.Action.PROMOTE
+                && member != null
+                && configurations.membership().learners().contains(member)
+                && env.isReachable(step.node())
+                && !hasCaughtUp(member);
     }
 
     private @Nullable String begin(long id, MembershipChange change, ChangePlan plan) {
@@ -273,7 +292,7 @@ public final class Reconfiguration {
             return false;
         }
         if (current.membership().isJoint()) {
-            if (!leader.isHandingOver()) {
+            if (requestPending || !leader.isHandingOver()) { // a transfer waits for the request
                 append(left(current.membership()));
             }
             return false;
@@ -296,13 +315,23 @@ public final class Reconfiguration {
         return !requestPending && busy() == null && configurations.membership().joining().isEmpty();
     }
 
+    /** Returns whether a requester is waiting for the change in progress. */
+    public boolean hasPendingRequest() {
+        return requestPending;
+    }
+
+    /** Returns whether the latest configuration takes this leader's vote away. */
+    public boolean removesLeader() {
+        return !configurations.membership().voters().contains(env.self());
+    }
+
     public boolean isRetiring() {
         return retiringNanos != Environment.NO_DEADLINE;
     }
 
     /**
      * A leader that is no longer a voter refuses new work, commits its remaining entries and asks
-     * the most up-to-date voter to campaign (§4.2.2). It steps down without waiting for the result.
+     * the best successor to campaign (§4.2.2). It steps down without waiting for the result.
      */
     private boolean retire() {
         if (!isRetiring()) {
@@ -313,7 +342,13 @@ public final class Reconfiguration {
         if (!tailCommitted && env.now() - retiringNanos < patience) {
             return false;
         }
-        Progress successor = followers.freshestVoter(null);
+        Successors successors = new Successors(env, followers);
+        Progress successor = successors.best(null);
+        if (successor != null
+                && env.now() - retiringNanos < patience / 2
+                && !(successors.canServe(successor) && successor.match() == log.lastIndex())) {
+            return false;
+        }
         if (successor != null) {
             leader.askToCampaign(successor.replica);
         }

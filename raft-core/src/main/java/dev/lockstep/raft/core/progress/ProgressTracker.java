@@ -166,7 +166,7 @@ public final class ProgressTracker implements Iterable<Progress> {
      * timeout.
      */
     public boolean canLead(Progress follower) {
-        return configurations.membership().isVoter(follower.replica)
+        return configurations.membership().voters().contains(follower.replica)
                 && !follower.replica.isWitness()
                 && env.isReachable(follower.replica.node())
                 && env.now() - follower.heardNanos() < env.electionTimeoutNanos();
@@ -215,23 +215,6 @@ public final class ProgressTracker implements Iterable<Progress> {
     /** Returns whether the follower's host is disconnected; the transport reports its return. */
     public boolean isDisconnected(Progress follower) {
         return !env.isReachable(follower.replica.node());
-    }
-
-    /**
-     * Returns the eligible voter with the highest match index, or null if there is none.
-     *
-     * @param on the only node to consider, or null for any
-     */
-    public @Nullable Progress freshestVoter(@Nullable NodeId on) {
-        Progress best = null;
-        for (Progress follower : all) {
-            if ((on == null || follower.replica.node().equals(on))
-                    && canLead(follower)
-                    && (best == null || follower.match() > best.match())) {
-                best = follower;
-            }
-        }
-        return best;
     }
 
     /**

@@ -53,6 +53,9 @@ public final class Follower extends RoleState {
     /** Whether this replica is quiescent and expects no heartbeats. */
     private boolean quiescent;
 
+    /** Whether this replica has let an election timeout pass because it could not serve. */
+    private boolean yielded;
+
     Follower(RaftState state, RoleManager roles) {
         super(state, roles);
         timer = new ElectionTimer(state.env, state.disk);
@@ -162,6 +165,14 @@ public final class Follower extends RoleState {
             forgetLeader(); // a silent leader cannot help with the repair
             return; // a leader could not replicate entries that it cannot read
         }
+        if (!yielded
+                && state.health.readiness.isRestoring()
+                && state.configurations.membership().voters().size() > 1) {
+            yielded = true; // only once, because no other voter may be able to win
+            timer.restart();
+            forgetLeader();
+            return;
+        }
         if (state.configurations.mayCampaign(state.env.self(), state.commits.committed())) {
             roles.become(
                     firstElection
@@ -191,6 +202,7 @@ public final class Follower extends RoleState {
     public void onMessage(ReplicaId from, Message message) {
         if (message instanceof AppendEntries append) {
             hear(from);
+            state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
             appends.onAppendEntries(from, append);
         } else if (message instanceof Heartbeat heartbeat) {
             onHeartbeat(from, heartbeat);
@@ -355,6 +367,10 @@ public final class Follower extends RoleState {
     }
 
     private void hear(ReplicaId from) {
+        if (!state.knownLeader.isHeard()) {
+            state.health.readiness.contactResumed();
+        }
+        yielded = false;
         if (state.knownLeader.heard(from)) {
             timer.restart();
             hinted = null;

@@ -9,6 +9,7 @@ import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.membership.Reconfiguration;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
+import dev.lockstep.raft.core.progress.Successors;
 import dev.lockstep.raft.core.read.LeaderLease;
 import dev.lockstep.raft.core.read.ReadHandler;
 import dev.lockstep.raft.core.read.ReadQueue;
@@ -306,7 +307,14 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             state.outbox.add(new Effect.TransferAborted(id, "another transfer is under way"));
             return;
         }
-        Progress best = followers.freshestVoter(target);
+        if (reconfiguration.removesLeader() && id != LeaderTransferPolicy.AUTOMATIC_ID) {
+            state.outbox.add(
+                    new Effect.TransferAborted(
+                            id, "this leader is losing its vote and will choose a successor"));
+            return;
+        }
+        Successors successors = new Successors(state.env, followers);
+        Progress best = successors.best(target);
         if (best == null) {
             String reason = LeaderTransfer.noTarget(state.configurations.membership(), target);
             state.outbox.add(
@@ -319,9 +327,10 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.outbox,
                             state.log,
                             state.commits,
-                            id,
-                            best,
-                            state.health.stalledNanos());
+                            state.health,
+                            successors,
+                            new Event.Transfer(id, target),
+                            best);
         }
     }
 
@@ -348,10 +357,10 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     public boolean isTransferring() {
-        return transfer != null;
+        return transfer != null || reconfiguration.removesLeader();
     }
 
-    /** Returns whether leadership is about to move, so that no new work may start. */
+    /** Returns whether leadership is about to move, so that no membership change may start. */
     @Override
     public boolean isHandingOver() {
         return transfer != null || reconfiguration.isRetiring();
@@ -368,7 +377,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
-        if (isHandingOver()) {
+        if ((transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring()) {
             // The proposal is retried at the successor, or here if the transfer fails.
             super.onPropose(ticket, kind, payload);
             return;
@@ -554,7 +563,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         for (Progress follower : followers) {
             replicator.replicateTo(follower);
         }
-        if (transfer != null && transfer.advance()) {
+        if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {
             askToCampaign(transfer.target());
         }
     }

@@ -14,10 +14,15 @@ public final class Health {
 
     public final StallTimer disk = new StallTimer();
     public final StallTimer machine = new StallTimer();
+
+    /** Adds to the stall reported to the leader, but never makes a leader hand over. */
+    public final Readiness readiness;
+
     private final Environment env;
 
     public Health(Environment env) {
         this.env = env;
+        this.readiness = new Readiness(env);
     }
 
     public void diskFull(boolean now) {
@@ -33,7 +38,7 @@ public final class Health {
      * responds.
      */
     public long acknowledgedStallMillis() {
-        return acknowledgedStallNanos() / NANOS_PER_MILLI;
+        return Math.max(acknowledgedStallNanos(), readiness.delayNanos()) / NANOS_PER_MILLI;
     }
 
     private long acknowledgedStallNanos() {
@@ -50,7 +55,7 @@ public final class Health {
     }
 
     public long stalledMillis() {
-        return stalledNanos() / NANOS_PER_MILLI;
+        return Math.max(stalledNanos(), readiness.delayNanos()) / NANOS_PER_MILLI;
     }
 
     /** Returns whether the disk has been idle for so long that it should be probed. */

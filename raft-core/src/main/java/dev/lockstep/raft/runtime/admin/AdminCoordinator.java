@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.admin;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
@@ -20,10 +21,15 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.EventLoop;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +44,7 @@ public final class AdminCoordinator {
     private final PendingTransfers transfers = new PendingTransfers();
     private final BiPredicate<ReplicaId, Message> network;
     private final GroupView view;
+    private final Supplier<Map<NodeId, Boolean>> connections;
     private final PendingChanges changes = new PendingChanges();
     private final ForwardedChanges requested = new ForwardedChanges();
     private final List<Waiter<NodeId>> awaitingLeader = new ArrayList<>();
@@ -45,15 +52,13 @@ public final class AdminCoordinator {
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
 
-    /** The round-robin position of the next voter to probe while no leader is known. */
-    private int nextProbed;
-
     /**
      * Creates the coordinator for one replica.
      *
      * @param core delivers an event to the core
      * @param network sends a message and returns whether the transport accepted it
      * @param view supplies the membership, and the cause when there is no leader
+     * @param connections supplies whether each known host is connected
      */
     public AdminCoordinator(
             CoreScheduler host,
@@ -61,13 +66,15 @@ public final class AdminCoordinator {
             ReplicaId self,
             Consumer<Event> core,
             BiPredicate<ReplicaId, Message> network,
-            GroupView view) {
+            GroupView view,
+            Supplier<Map<NodeId, Boolean>> connections) {
         this.host = host;
         this.options = options;
         this.self = self;
         this.core = core;
         this.network = network;
         this.view = view;
+        this.connections = connections;
     }
 
     // ---- requests ----
@@ -107,7 +114,13 @@ public final class AdminCoordinator {
             long untilNanos,
             Waiter<Configuration> waiter,
             @Nullable Fault stopped) {
-        changes.add(id, change, waiter);
+        // An attempt that is in flight at the deadline has an unknown outcome, so retries end
+        // earlier.
+        long marginNanos =
+                Math.min(
+                        options.electionTimeout().toNanos(),
+                        options.proposalTimeout().toNanos() / 4);
+        changes.add(id, change, waiter, untilNanos - marginNanos);
         if (stopped != null) {
             changes.refused(id, "this replica has stopped: " + stopped);
             return;
@@ -123,7 +136,8 @@ public final class AdminCoordinator {
 
     /**
      * Starts a membership change forwarded by another replica, and replies before that replica's
-     * deadline.
+     * deadline. A change that cannot start now is returned to the requester, which retries it, so
+     * that only one replica is responsible for it when the leader changes.
      *
      * @param ticket the requester and its request ID
      * @param id unique among this replica's changes and proposals
@@ -137,40 +151,50 @@ public final class AdminCoordinator {
             requester.notLeader();
             return;
         }
-        changes.add(id, change, requested.add(ticket, requester));
-        request(id);
+        changes.add(id, change, requested.add(ticket, id, requester), host.clock().nanoTime());
+        submit(id, change);
         host.after(
                 options.proposalTimeout().multipliedBy(3).dividedBy(4).toNanos(),
                 () -> changes.abandon(id, "the deadline passed"));
     }
 
     /**
-     * Submits the change to the local core if this replica is the leader, and otherwise forwards
-     * it. If no leader is known, as on a replica that is not yet a member, the voters are tried in
-     * turn.
-     *
-     * <p>Each target is first probed for leadership. A stalled node does not answer the probe, so
-     * another can be tried without the risk of making the change twice. Unanswered requests are
-     * retried.
+     * Submits the change to the local core if this replica is the leader, and otherwise probes for
+     * the leader. A stalled node does not answer a probe, so it is never sent the change.
      */
     private void request(long id) {
-        MembershipChange change = changes.change(id);
+        MembershipChange change = changes.unsent(id);
         if (change == null) {
             return;
         }
         if (role == Role.LEADER) {
-            changes.submittedLocally(id);
-            core.accept(new Event.ChangeMembership(id, change));
+            submit(id, change);
             return;
         }
-        ReplicaId other = leader == null ? nextVoter() : leader;
-        if (other != null && changes.awaitsReplyFrom(id, other)) {
-            if (send(id, other, new RequestChange(id, change))) {
-                changes.resent(id);
-            }
-        } else {
-            boolean unused = send(id, other, new CountCopies(probeId(id), 0));
+        for (ReplicaId candidate : possibleLeaders()) {
+            boolean unused = network.test(candidate, new CountCopies(probeId(id), 0));
         }
+        requestLater(id);
+    }
+
+    private void submit(long id, MembershipChange change) {
+        changes.submittedLocally(id);
+        core.accept(new Event.ChangeMembership(id, change));
+    }
+
+    /** A non-member's configuration may be too old to name the leader, so it asks every host. */
+    private List<ReplicaId> possibleLeaders() {
+        Configuration known = view.configuration();
+        if (known == null) {
+            return List.of();
+        }
+        if (leader != null && known.membership().contains(self)) {
+            return List.of(leader);
+        }
+        Set<NodeId> nodes = new TreeSet<>(connections.get().keySet());
+        known.membership().voters().forEach(voter -> nodes.add(voter.node()));
+        nodes.remove(self.node());
+        return nodes.stream().map(Outbox::anyOn).toList();
     }
 
     /**
@@ -181,33 +205,40 @@ public final class AdminCoordinator {
         return ~id;
     }
 
-    /** Returns whether the transport accepted the message. */
-    private boolean send(long id, @Nullable ReplicaId to, Message question) {
-        if (to == null || !network.test(to, question)) {
-            requestLater(id, "no leader could be reached from " + self.node());
-            return false;
-        }
-        int attempt = changes.startAttempt(id, to);
-        host.after(
-                options.electionTimeout().toNanos(),
+    private void requestLater(long id) {
+        unlessSuperseded(
+                id,
+                options.heartbeatInterval(),
                 () -> {
-                    if (changes.isUnanswered(id, attempt)) {
+                    if (changes.mayRetry(id, host.clock().nanoTime())) {
                         request(id);
                     }
                 });
-        return true;
     }
 
-    private @Nullable ReplicaId nextVoter() {
-        Configuration known = view.configuration();
-        List<ReplicaId> voters = known == null ? List.of() : known.membership().voters();
-        ReplicaId next = voters.isEmpty() ? null : voters.get(nextProbed++ % voters.size());
-        return self.equals(next) ? null : next;
+    /** Repeats the request until it is answered. The recipient recognizes the duplicates. */
+    private void resendLater(ReplicaId to, RequestChange request) {
+        unlessSuperseded(
+                request.id(),
+                options.electionTimeout(),
+                () -> {
+                    if (network.test(to, request)) {
+                        changes.resent(request.id());
+                    }
+                    resendLater(to, request);
+                });
     }
 
-    private void requestLater(long id, String reason) {
-        changes.postponed(id, reason);
-        host.after(options.heartbeatInterval().toNanos(), () -> request(id));
+    /** Runs the action after the delay, unless the change has ended or has a later attempt. */
+    private void unlessSuperseded(long id, Duration delay, Runnable action) {
+        int attempt = changes.startAttempt(id);
+        host.after(
+                delay.toNanos(),
+                () -> {
+                    if (changes.isLatest(id, attempt)) {
+                        action.run();
+                    }
+                });
     }
 
     /** Handles the reply and returns true if it belongs to a membership change. */
@@ -221,7 +252,10 @@ public final class AdminCoordinator {
             return false;
         }
         if (!leads) {
-            requestLater(reply.id(), from.node() + " is not the leader");
+            String reason = reply.result().asString();
+            changes.postponed(
+                    reply.id(), reason.isEmpty() ? from.node() + " is not the leader" : reason);
+            requestLater(reply.id());
         } else {
             changes.answered(reply);
         }
@@ -229,16 +263,13 @@ public final class AdminCoordinator {
     }
 
     private void onProbeReply(ReplicaId from, long id, ProposalReply reply) {
-        MembershipChange change = changes.change(id);
-        if (change == null || !changes.acceptProbeReply(id, from)) {
-            return; // the change has completed, or another node was probed since
-        }
-        if (reply.outcome() == ProposalReply.Outcome.DONE) {
-            if (send(id, from, new RequestChange(id, change))) {
+        MembershipChange change = changes.unsent(id);
+        if (change != null && reply.outcome() == ProposalReply.Outcome.DONE) {
+            RequestChange request = new RequestChange(id, change);
+            if (network.test(from, request)) {
                 changes.sent(id, from, reply.term());
+                resendLater(from, request);
             }
-        } else {
-            requestLater(id, from.node() + " is not the leader");
         }
     }
 
@@ -252,7 +283,7 @@ public final class AdminCoordinator {
     public void leaderChanged(Role role, @Nullable ReplicaId leader) {
         this.role = role;
         if (this.leader != null && !this.leader.equals(leader)) {
-            changes.leadershipLost(this.leader, this.leader + " was no longer the known leader");
+            awaitLastReplies(this.leader);
         }
         this.leader = leader;
         if (leader == null) {
@@ -262,8 +293,26 @@ public final class AdminCoordinator {
         if (role != Role.LEADER) {
             transfers.succeeded(node);
         }
+        // At once: a member's pending join must not outlive, and then undo, its later removal.
+        changes.retryable(host.clock().nanoTime())
+                .forEach(id -> unlessSuperseded(id, Duration.ZERO, () -> request(id)));
         awaitingLeader.forEach(waiter -> waiter.succeed(node));
         awaitingLeader.clear();
+    }
+
+    /** A leader that hands over still replies, but news of its successor can arrive first. */
+    private void awaitLastReplies(ReplicaId former) {
+        List<Long> ids = changes.heldBy(former);
+        if (!ids.isEmpty()) {
+            host.after(
+                    options.electionTimeout().toNanos(),
+                    () -> {
+                        if (!former.equals(leader)) {
+                            changes.leadershipLost(
+                                    ids, former, former + " was no longer the known leader");
+                        }
+                    });
+        }
     }
 
     public void configurationChanged(Configuration now) {
@@ -289,15 +338,27 @@ public final class AdminCoordinator {
      * started.
      */
     public void changeRefused(Effect.ChangeRefused effect) {
-        if (effect.passing()) {
-            requestLater(effect.id(), effect.reason());
-        } else {
+        if (!effect.passing()) {
             changes.refused(effect.id(), effect.reason());
+        } else if (requested.returnToRequester(effect.id(), effect.reason())) {
+            changes.forget(effect.id());
+        } else {
+            changes.postponed(effect.id(), effect.reason());
+            requestLater(effect.id());
         }
     }
 
     public void leadershipLost() {
-        changes.leadershipLost(null, self + " lost its leadership");
+        List<Long> ids = changes.heldBy(null);
+        if (!ids.isEmpty()) {
+            // Deferred, because later effects of this turn may show that a change never started.
+            host.after(0, () -> changes.leadershipLost(ids, null, self + " lost its leadership"));
+        }
+    }
+
+    /** Returns whether a leader is working on a change whose outcome this replica must report. */
+    public boolean hasChangeInFlight() {
+        return changes.anyInFlight();
     }
 
     public void failAll(NotDone why) {

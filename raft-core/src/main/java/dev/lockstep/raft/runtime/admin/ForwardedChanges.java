@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -18,29 +20,52 @@ import org.jspecify.annotations.Nullable;
 final class ForwardedChanges {
     private static final int MAX_RETAINED = 64;
 
-    private final Map<Ticket, CompletableFuture<Configuration>> known = new LinkedHashMap<>();
+    private final Map<Ticket, Forwarded> known = new LinkedHashMap<>();
+
+    private record Forwarded(
+            long id, ReplyCompletion requester, CompletableFuture<Configuration> outcome) {}
 
     /**
      * Returns whether the request is a duplicate, and if so replies with the original's outcome.
      */
     boolean isKnown(Ticket ticket, Completion requester) {
-        CompletableFuture<Configuration> change = known.get(ticket);
+        Forwarded change = known.get(ticket);
         if (change == null) {
             return false;
         }
-        replyWhenDone(change, requester);
+        replyWhenDone(change.outcome(), requester);
         return true;
     }
 
     /** Registers a new request, and returns the waiter to complete with its outcome. */
-    Waiter<Configuration> add(Ticket ticket, Completion requester) {
+    Waiter<Configuration> add(Ticket ticket, long id, ReplyCompletion requester) {
         if (known.size() >= MAX_RETAINED) {
-            known.remove(known.keySet().iterator().next());
+            known.values().stream()
+                    .filter(each -> each.outcome().isDone())
+                    .findFirst()
+                    .ifPresent(known.values()::remove);
         }
         Waiter<Configuration> change = new Waiter<>(Runnable::run);
-        known.put(ticket, change.future());
+        known.put(ticket, new Forwarded(id, requester, change.future()));
         replyWhenDone(change.future(), requester);
         return change;
+    }
+
+    /**
+     * Tells the requester to retry a change that did not start, and forgets the request.
+     *
+     * @return false if the change was not forwarded by another replica
+     */
+    boolean returnToRequester(long id, String reason) {
+        for (Iterator<Forwarded> all = known.values().iterator(); all.hasNext(); ) {
+            Forwarded change = all.next();
+            if (change.id() == id) {
+                all.remove();
+                change.requester().retryLater(reason);
+                return true;
+            }
+        }
+        return false;
     }
 
     private static void replyWhenDone(

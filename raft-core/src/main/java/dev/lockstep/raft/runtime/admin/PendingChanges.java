@@ -9,10 +9,8 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -28,13 +26,12 @@ final class PendingChanges {
         final MembershipChange change;
         final Waiter<Configuration> waiter;
 
-        /** The target of the last probe or request, or null once it has replied. */
-        @Nullable ReplicaId awaited;
+        final long retryUntilNanos;
 
         /**
-         * Replicas that were sent the change and have not replied. Any of them may have made it.
+         * The replica that was sent the change and has not replied. No other is sent it meanwhile.
          */
-        final Set<ReplicaId> unanswered = new HashSet<>();
+        @Nullable ReplicaId awaited;
 
         /** The term of the leader that was last sent the change. */
         long sentInTerm;
@@ -50,28 +47,33 @@ final class PendingChanges {
         boolean local;
 
         /** The reason why the last attempt did not start. */
-        String refusal = "the change has not been sent to a leader";
+        String refusal = "no leader could be reached among this host's peers";
 
         int attempts;
 
-        Pending(MembershipChange change, Waiter<Configuration> waiter) {
+        Pending(MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
             this.change = change;
             this.waiter = waiter;
+            this.retryUntilNanos = retryUntilNanos;
         }
 
         boolean mayHaveStarted() {
-            return local || mayBeForgotten || !unanswered.isEmpty();
+            return isInFlight() || mayBeForgotten;
+        }
+
+        boolean isInFlight() {
+            return local || awaited != null;
         }
     }
 
-    void add(long id, MembershipChange change, Waiter<Configuration> waiter) {
-        waiting.put(id, new Pending(change, waiter));
+    void add(long id, MembershipChange change, Waiter<Configuration> waiter, long retryUntilNanos) {
+        waiting.put(id, new Pending(change, waiter, retryUntilNanos));
     }
 
-    /** Returns the requested change, or null if it has completed. */
-    @Nullable MembershipChange change(long id) {
+    /** Returns the requested change, or null if it has completed or is with a leader. */
+    @Nullable MembershipChange unsent(long id) {
         Pending pending = waiting.get(id);
-        return pending == null ? null : pending.change;
+        return pending == null || pending.isInFlight() ? null : pending.change;
     }
 
     /** Records that the change was submitted to the local core. */
@@ -86,7 +88,7 @@ final class PendingChanges {
     void sent(long id, ReplicaId to, long term) {
         Pending pending = waiting.get(id);
         if (pending != null) {
-            pending.unanswered.add(to);
+            pending.awaited = to;
             pending.sentInTerm = term;
             pending.retried = false;
         }
@@ -99,36 +101,35 @@ final class PendingChanges {
         }
     }
 
-    /** Returns whether the replica was sent the change and has not replied. */
-    boolean awaitsReplyFrom(long id, ReplicaId other) {
+    /** Returns the number of a new attempt, which supersedes the earlier ones. */
+    int startAttempt(long id) {
         Pending pending = waiting.get(id);
-        return pending != null && pending.unanswered.contains(other);
+        return pending == null ? 0 : ++pending.attempts;
     }
 
-    /** Records an outgoing probe or request, and returns its attempt number. */
-    int startAttempt(long id, ReplicaId other) {
+    boolean isLatest(long id, int attempt) {
         Pending pending = waiting.get(id);
-        if (pending == null) {
-            return 0;
-        }
-        pending.awaited = other;
-        return ++pending.attempts;
+        return pending != null && pending.attempts == attempt;
     }
 
-    /** Returns whether the given attempt is the latest and has no reply. */
-    boolean isUnanswered(long id, int attempt) {
+    boolean mayRetry(long id, long nowNanos) {
         Pending pending = waiting.get(id);
-        return pending != null && pending.attempts == attempt && pending.awaited != null;
+        return pending != null && nowNanos - pending.retryUntilNanos < 0;
     }
 
-    /** Accepts a probe reply. Returns false unless the latest attempt was a probe to its sender. */
-    boolean acceptProbeReply(long id, ReplicaId from) {
-        Pending pending = waiting.get(id);
-        if (pending == null || !from.equals(pending.awaited) || pending.unanswered.contains(from)) {
-            return false;
-        }
-        pending.awaited = null;
-        return true;
+    List<Long> retryable(long nowNanos) {
+        return waiting.keySet().stream()
+                .filter(id -> unsent(id) != null && mayRetry(id, nowNanos))
+                .toList();
+    }
+
+    boolean anyInFlight() {
+        return waiting.values().stream().anyMatch(Pending::isInFlight);
+    }
+
+    /** Drops a change without completing its waiter. */
+    void forget(long id) {
+        waiting.remove(id);
     }
 
     /** Records that the change did not start, for a transient reason. */
@@ -147,13 +148,11 @@ final class PendingChanges {
      */
     boolean acceptReply(long id, ReplicaId from, long term) {
         Pending pending = waiting.get(id);
-        if (pending == null || !pending.unanswered.remove(from)) {
+        if (pending == null || !from.equals(pending.awaited)) {
             return false;
         }
         pending.mayBeForgotten |= pending.retried && term != pending.sentInTerm;
-        if (from.equals(pending.awaited)) {
-            pending.awaited = null;
-        }
+        pending.awaited = null;
         return true;
     }
 
@@ -229,18 +228,21 @@ final class PendingChanges {
                                 + "leader"));
     }
 
-    /**
-     * Fails the changes that a former leader may have started, with an unknown outcome.
-     *
-     * @param leader the former leader, or null for this replica
-     */
-    void leadershipLost(@Nullable ReplicaId leader, String cause) {
-        for (Map.Entry<Long, Pending> each : List.copyOf(waiting.entrySet())) {
-            Pending pending = each.getValue();
-            if (leader == null ? pending.local : pending.unanswered.contains(leader)) {
-                unknown(each.getKey(), cause);
-            }
-        }
+    /** Returns the changes that await an outcome from a leader, or from the local core if null. */
+    List<Long> heldBy(@Nullable ReplicaId leader) {
+        List<Long> ids = new ArrayList<>();
+        waiting.forEach(
+                (id, pending) -> {
+                    if (leader == null ? pending.local : leader.equals(pending.awaited)) {
+                        ids.add(id);
+                    }
+                });
+        return ids;
+    }
+
+    /** Fails those of the changes that are still {@link #heldBy} a former leader, as unknown. */
+    void leadershipLost(List<Long> ids, @Nullable ReplicaId leader, String cause) {
+        heldBy(leader).stream().filter(ids::contains).forEach(id -> unknown(id, cause));
     }
 
     void abandonAll(String cause) {

@@ -130,6 +130,9 @@ public final class GroupLifecycle {
             }
             turn.post(
                     () -> {
+                        if (replica != null) {
+                            replica.core.readiness().closing();
+                        }
                         if (replica != null && replica.leads()) {
                             transferLeadership(host.clock().nanoTime() + transferTimeoutNanos);
                         } else {

@@ -116,6 +116,7 @@ public final class Replica implements SnapshotOwner {
         this.messages = new ReplicaMessages(this);
         this.effects = new ReplicaEffects(this);
         this.core = core;
+        core.readiness().opened(core.last().index());
         this.entryMemory = new EntryCacheLimiter.Account(core::cachedBytes, core::freeMemory);
         this.host = host;
         this.timerBarrier = host.timerBarrier();
@@ -145,7 +146,13 @@ public final class Replica implements SnapshotOwner {
                         : new ReplicaMeter(group, host.clock(), host.metrics());
         this.admin =
                 new AdminCoordinator(
-                        host, options, core.self(), this::step, messages::sendSoon, view);
+                        host,
+                        options,
+                        core.self(),
+                        this::step,
+                        messages::sendSoon,
+                        view,
+                        () -> host.replicas().connections());
         this.copies = new CopyCountRequests();
         this.replies = new ReplySender(host, turn, options, core::term, messages::sendSoon);
         this.proposals =
@@ -198,7 +205,13 @@ public final class Replica implements SnapshotOwner {
     /** Restores the state machine from the newest snapshot. Called before any event. */
     public void restore(SnapshotMeta snapshot) {
         applyTracker.startAfter(snapshot.position().index());
-        snapshots.restoreAtOpen(snapshot, () -> view.applied(snapshot.position().index()));
+        core.readiness().restoringAtOpen(true);
+        snapshots.restoreAtOpen(
+                snapshot,
+                () -> {
+                    turn.post(() -> core.readiness().restoringAtOpen(false));
+                    view.applied(snapshot.position().index());
+                });
     }
 
     GroupTurn turn() {
@@ -226,9 +239,15 @@ public final class Replica implements SnapshotOwner {
                 && (effects.leader() != null || proposals.hasInFlight() || hasPendingResults());
     }
 
-    /** Returns whether an appended proposal or a reply to a connected peer is still pending. */
+    /**
+     * Returns whether an appended proposal, a membership change or a reply to a connected peer is
+     * still pending.
+     */
     boolean hasPendingResults() {
-        return replies.hasPending() || proposals.hasAdmitted() || applyTracker.hasPendingResults();
+        return replies.hasPending()
+                || proposals.hasAdmitted()
+                || applyTracker.hasPendingResults()
+                || admin.hasChangeInFlight();
     }
 
     boolean leads() {

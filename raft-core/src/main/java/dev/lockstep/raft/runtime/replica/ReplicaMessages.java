@@ -67,7 +67,8 @@ final class ReplicaMessages {
             replica.logTime.onReply(from, reply);
         } else if (message instanceof CountCopies count) {
             ReplyCompletion answer = replica.replies.to(from, count.id());
-            if (replica.leads()) {
+            // A probe (negative ID) precedes a change, which a closing leader may never answer.
+            if (replica.leads() && !(count.id() < 0 && replica.handle.lifecycle().isClosing())) {
                 answer.done(count.index(), Payload.of((long) replica.copies(count.index())));
             } else {
                 answer.notLeader();

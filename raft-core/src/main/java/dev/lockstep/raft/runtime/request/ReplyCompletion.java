@@ -31,6 +31,11 @@ public final class ReplyCompletion implements Completion {
         sender.accept(new Reply(id, Outcome.DONE, index, result));
     }
 
+    /** Asks the requester to find the leader again and retry. Nothing was appended. */
+    public void retryLater(String reason) {
+        sender.accept(new Reply(id, Outcome.NOT_LEADER, 0, Payload.of(reason)));
+    }
+
     public void notLeader() {
         sender.accept(new Reply(id, Outcome.NOT_LEADER, 0, Payload.EMPTY));
     }
