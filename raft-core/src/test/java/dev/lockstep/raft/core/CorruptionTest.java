@@ -240,6 +240,7 @@ class CorruptionTest {
         for (ReplicaId other : List.of(Driven.N2, Driven.N3)) {
             assertThat(Driven.sent(FetchSnapshot.class, other, driven.effects))
                     .isNotEmpty()
+                    .filteredOn(request -> request.atLeast() != Long.MAX_VALUE) // probes
                     .containsOnly(new FetchSnapshot(40, null, 0));
         }
     }
@@ -290,6 +291,7 @@ class CorruptionTest {
         }
         assertThat(Driven.sent(FetchSnapshot.class, Driven.N3, driven.effects))
                 .isNotEmpty()
+                .filteredOn(request -> request.atLeast() != Long.MAX_VALUE) // probes
                 .containsOnly(new FetchSnapshot(2, null, 0));
         driven.receive(Driven.N3, new SnapshotChunk(file(at(2, 5)), 0, Payload.of("0123456789")));
         received(driven, at(2, 5));

@@ -415,7 +415,7 @@ class SnapshotTest {
     // ---- fetching ----
 
     @Test
-    void aSnapshotIsFetchedPartByPartEachAfterTheOneBeforeIsStored() {
+    void requestsArePipelinedOnceTheFirstChunkIsStored() {
         CoreProbe follower = follower();
         SnapshotId id = file(5, 9, 2);
         follower.receive(2, offer(5, 9));
@@ -423,10 +423,12 @@ class SnapshotTest {
         assertThat(follower.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(9, null, 0));
         follower.receive(2, chunk(id, 4, 8));
-        assertThat(work(follower, SnapshotTask.StoreChunk.class)).as("one at a time").hasSize(1);
+        assertThat(work(follower, SnapshotTask.StoreChunk.class))
+                .as("not requested yet")
+                .hasSize(1);
         news(follower, new SnapshotEvent.Stored(id, 4));
         assertThat(follower.sentTo(2, FetchSnapshot.class))
-                .containsExactly(new FetchSnapshot(9, id, 4));
+                .containsExactly(new FetchSnapshot(9, id, 4), new FetchSnapshot(9, id, 8));
     }
 
     @Test
@@ -514,7 +516,9 @@ class SnapshotTest {
 
     @Test
     void oneCorruptSourceThatIsAskedTwiceRulesOutNoSnapshotOfTheLeader() {
-        CoreProbe follower = follower();
+        CoreProbe follower =
+                CoreProbe.follower(
+                        CUT.with().snapshotChunkBytes(4).build(), 3, new HardState(5, null));
         InstallSnapshot elsewhere = new InstallSnapshot(5, at(5, 9), 9, id(3));
         SnapshotId id = file(5, 9, 2);
         for (int i = 0; i < 2; i++) {

@@ -38,7 +38,8 @@ import org.junit.jupiter.api.Test;
 /** Who offers a snapshot when and from where, whom it is asked for, and which ones are dropped. */
 class SnapshotTransferTest {
     /** Nothing of the log is kept behind a snapshot. */
-    private static final RaftOptions CUT = OPTIONS.with().keptLogBytes(0).build();
+    private static final RaftOptions CUT =
+            OPTIONS.with().keptLogBytes(0).snapshotChunkBytes(4).build();
 
     private static final Membership THREE = Membership.ofVoters(members(3));
 
@@ -438,8 +439,10 @@ class SnapshotTransferTest {
         follower.receive(3, chunk(file(9), 4, 8));
         assertThat(work(follower, SnapshotTask.StoreChunk.class)).hasSize(1);
         news(follower, new SnapshotEvent.Stored(file(9), 8));
-        assertThat(follower.sentTo(3, FetchSnapshot.class))
-                .containsExactly(new FetchSnapshot(9, file(9), 8));
+        follower.receive(3, chunk(file(9), 8, 10));
+        assertThat(work(follower, SnapshotTask.StoreChunk.class))
+                .extracting(SnapshotTask.StoreChunk::offset)
+                .containsExactly(8L);
     }
 
     @Test

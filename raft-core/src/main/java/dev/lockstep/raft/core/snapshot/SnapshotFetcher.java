@@ -10,22 +10,30 @@ import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.InstallSnapshot;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Downloads a snapshot. One request is outstanding at a time and the next is sent once the chunk is
- * stored, which provides flow control. Lost requests are retried when the leader repeats its offer.
- * An interrupted download resumes from any replica with the same file; a different file starts from
+ * Downloads a snapshot. The first chunk identifies the file; requests for the others are pipelined
+ * within a {@link ChunkWindow}. Timeouts are checked when the leader repeats its offer. An
+ * interrupted download resumes from any replica with the same file; a different file starts from
  * the beginning.
  */
 public final class SnapshotFetcher {
     /**
-     * The maximum wait, in election timeouts. Shorter than the time for which a source pins the
-     * file.
+     * The maximum wait without probes, in election timeouts. Shorter than the time for which a
+     * source pins the file.
      */
     private static final int MAX_TIMEOUTS = 8;
+
+    /** The time per byte on the slowest link for which no chunk is repeated: 125 kbit/s. */
+    private static final long SLOWEST_BYTE_NANOS = 64_000;
+
+    /** The probe while the file is unknown. Every source responds that it has no such snapshot. */
+    private static final FetchSnapshot EMPTY_PROBE = new FetchSnapshot(Long.MAX_VALUE, null, 0);
 
     private final Environment env;
     private final TermState terms;
@@ -39,7 +47,11 @@ public final class SnapshotFetcher {
     /** The replica that last offered a snapshot. */
     private @Nullable ReplicaId leader;
 
-    private long askedNanos;
+    /** When the download last advanced or was retried. */
+    private long activeNanos;
+
+    /** The number of empty probes whose responses may still arrive. */
+    private int emptyProbes;
 
     /** The number of consecutive requests without a response. */
     private int unanswered;
@@ -48,10 +60,7 @@ public final class SnapshotFetcher {
     private long slowNanos;
 
     /** The partly downloaded file, or null. */
-    private @Nullable SnapshotId id;
-
-    /** The number of bytes stored. */
-    private long offset;
+    private @Nullable ChunkWindow window;
 
     private long atLeast;
 
@@ -78,7 +87,7 @@ public final class SnapshotFetcher {
 
     /** Returns whether no chunk is being stored and any request has timed out. */
     public boolean isIdle() {
-        return !storing && (source == null || env.now() - askedNanos >= timeoutNanos());
+        return !storing && (source == null || env.now() - activeNanos >= timeoutNanos());
     }
 
     private long timeoutNanos() {
@@ -86,7 +95,13 @@ public final class SnapshotFetcher {
     }
 
     private void expect(long nanos) {
-        slowNanos = Math.min(nanos, MAX_TIMEOUTS * env.electionTimeoutNanos());
+        long limit = MAX_TIMEOUTS * env.electionTimeoutNanos();
+        slowNanos = Math.min(nanos, window == null ? limit : Math.max(limit, slowestChunkNanos()));
+    }
+
+    private long slowestChunkNanos() {
+        return SLOWEST_BYTE_NANOS
+                * (window == null ? env.options().snapshotChunkBytes() : window.chunkBytes());
     }
 
     /** Handles an offer, which the leader repeats as long as necessary. */
@@ -102,31 +117,63 @@ public final class SnapshotFetcher {
      */
     public void want(ReplicaId offering, ReplicaId named, long base) {
         leader = offering;
-        if (storing || (source != null && env.now() - askedNanos < timeoutNanos())) {
+        if (storing) {
             return;
         }
         if (source != null) {
+            long silence = env.now() - activeNanos;
+            if (silence < patienceNanos(source, named)) {
+                // A small chunk is cheaper to repeat than to probe for.
+                if (Math.min(silence, slowestChunkNanos()) >= env.electionTimeoutNanos()) {
+                    probe(source);
+                }
+                return;
+            }
             unanswered++;
             expect(2 * timeoutNanos());
         }
         atLeast = Math.max(Math.max(base, log.base().index()), intactFrom);
-        if (id != null && id.position().index() < atLeast) {
+        if (window != null && window.id().position().index() < atLeast) {
             forget();
         }
         // The named source may be down; the leader always has a usable snapshot.
         ask(unanswered % 2 == 0 ? named : offering);
     }
 
+    /** Returns how long a source may be silent. One that is known to be up may just be slow. */
+    private long patienceNanos(ReplicaId asked, ReplicaId named) {
+        if (!env.isReachable(asked.node())) {
+            return Math.min(timeoutNanos(), MAX_TIMEOUTS * env.electionTimeoutNanos());
+        }
+        boolean isUp = asked.equals(leader) || (asked.equals(named) && window != null);
+        return Math.max(timeoutNanos(), isUp ? slowestChunkNanos() : 0);
+    }
+
+    /** Requests the first missing chunk. */
     private void ask(ReplicaId whom) {
         source = whom;
-        askedNanos = env.now();
-        outbox.send(whom, new FetchSnapshot(atLeast, id, offset));
+        activeNanos = env.now();
+        emptyProbes = 0;
+        request(whom, List.of(window == null ? 0 : window.storedBytes()));
+    }
+
+    private void request(ReplicaId whom, List<Long> offsets) {
+        for (long offset : offsets) {
+            outbox.send(
+                    whom, new FetchSnapshot(atLeast, window == null ? null : window.id(), offset));
+        }
+    }
+
+    private void probe(ReplicaId whom) {
+        if (window == null) {
+            emptyProbes++;
+            outbox.send(whom, EMPTY_PROBE);
+        } else {
+            request(whom, List.of(window.probe()));
+        }
     }
 
     public void onChunk(ReplicaId from, SnapshotChunk chunk) {
-        if (storing || !terms.isDurable()) {
-            return; // a stored snapshot must not have a later term than the durable one
-        }
         SnapshotId theirs = chunk.id();
         if (theirs == null) {
             if (from.equals(source)) {
@@ -134,26 +181,68 @@ public final class SnapshotFetcher {
             }
             return;
         }
-        boolean useful =
-                theirs.position().index() >= atLeast && theirs.position().term() <= terms.current();
-        if (id == null && source != null && chunk.offset() == 0 && useful) {
-            id = theirs;
+        if (window == null && source != null && chunk.offset() == 0 && isUseful(theirs)) {
+            window = new ChunkWindow(theirs, chunk.bytes().size(), activeNanos);
         }
         // Accept the chunk from any sender: the previous source may just be slow.
-        if (theirs.equals(id) && chunk.offset() == offset) {
-            if (unanswered == 0) {
-                expect(2 * (env.now() - askedNanos));
-            }
-            unanswered = 0;
-            source = from;
+        if (window == null || !theirs.equals(window.id())) {
+            return;
+        }
+        if (window.isProbeResponse(chunk.offset())) {
+            request(from, window.onProbeResponse());
+        } else {
+            accept(window, from, chunk);
+        }
+    }
+
+    /** A stored snapshot must not have a later term than the durable one. */
+    private boolean isUseful(SnapshotId id) {
+        return id.position().index() >= atLeast
+                && id.position().term() <= terms.current()
+                && terms.isDurable();
+    }
+
+    private void accept(ChunkWindow download, ReplicaId from, SnapshotChunk chunk) {
+        long responseNanos = download.accept(chunk.offset(), chunk.bytes(), env.now());
+        if (responseNanos < 0) {
+            return;
+        }
+        if (chunk.offset() > 0) {
+            emptyProbes = 0;
+        }
+        if (unanswered == 0) {
+            expect(2 * responseNanos);
+        }
+        if (unanswered > 0 && download.isWaiting()) {
+            probe(from); // after a timeout, the rest of the window may be lost as well
+        } else if (download.hasGapBefore(chunk.offset())) {
+            request(from, List.of(download.probeOvertaken(chunk.offset())));
+        }
+        unanswered = 0;
+        source = from;
+        activeNanos = env.now();
+        storeNext(download);
+    }
+
+    private void storeNext(ChunkWindow download) {
+        Payload bytes = download.nextToStore();
+        if (bytes != null && !storing) {
             storing = true;
-            outbox.add(
-                    new Effect.Snapshots(
-                            new SnapshotTask.StoreChunk(theirs, offset, chunk.bytes())));
+            outbox.request(
+                    new SnapshotTask.StoreChunk(download.id(), download.storedBytes(), bytes));
         }
     }
 
     private void nothingThere() {
+        if (window != null && emptyProbes > 0) {
+            emptyProbes--; // the probe waited behind a slow first chunk
+            return;
+        }
+        if (storing) {
+            return;
+        }
+        // An idle leader cannot take a later snapshot, but it replaces a corrupt one.
+        intactFrom = 0;
         if (unanswered != 1) { // otherwise the first source may still deliver the rest
             forget();
         }
@@ -163,19 +252,26 @@ public final class SnapshotFetcher {
 
     public void onStored(SnapshotEvent.Stored stored) {
         storing = false;
-        if (!stored.id().equals(id) || source == null) {
+        ChunkWindow download = window;
+        if (download == null || !stored.id().equals(download.id())) {
             return;
         }
-        offset = stored.bytes();
+        download.onStored(env.now());
+        activeNanos = env.now();
         giveUpIfNotNeeded();
         if (source != null) {
-            ask(source);
+            List<Long> offsets = download.fill(env.now());
+            request(source, offsets);
+            storeNext(download);
+            if (offsets.isEmpty() && !storing && download.isLossy()) {
+                probe(source); // no later chunk would reveal a gap
+            }
         }
     }
 
     /** Deletes a partial download if the log has caught up by other means. */
     public void giveUpIfNotNeeded() {
-        if (id != null && !storing && !snapshots.isNeeded(id.position())) {
+        if (window != null && !storing && !snapshots.isNeeded(window.id().position())) {
             forget();
             source = null;
         }
@@ -186,8 +282,8 @@ public final class SnapshotFetcher {
         storing = false;
         source = null;
         unanswered = 0;
-        if (ended.equals(id)) {
-            reset();
+        if (window != null && ended.equals(window.id())) {
+            window = null;
         }
     }
 
@@ -208,14 +304,9 @@ public final class SnapshotFetcher {
     }
 
     private void forget() {
-        if (id != null) {
-            reset();
+        if (window != null) {
+            window = null;
             outbox.add(new Effect.Snapshots(new SnapshotTask.Abandon()));
         }
-    }
-
-    private void reset() {
-        id = null;
-        offset = 0;
     }
 }
