@@ -145,12 +145,15 @@ public final class RaftSimulation {
         SimulatedCluster cluster = new SimulatedCluster(time, plan, replicated::machine);
         Workload<I, O> workload = new Workload<>(cluster, replicated);
         Nemesis nemesis = new Nemesis(cluster, workload);
+        LogTimeChecker logTime = new LogTimeChecker(cluster);
+        logTime.schedule();
         MessageCoverage watch = new MessageCoverage(time.sometimes());
         cluster.network().watch(watch.andThen(cluster.safety()::sent));
         List<FaultAction> actions = actions();
         try {
             runPhases(cluster, workload, nemesis, actions);
             check(cluster, workload);
+            logTime.check(cluster.safety().commands(SimulatedCluster.GROUP));
         } catch (RuntimeException | AssertionError error) {
             throw new SimulationFailure(
                     seed, replay, plan, actions, time.recent().toString(), error);

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -45,6 +46,19 @@ class MicrometerMetricsTest {
     private final List<RaftHost> hosts = new ArrayList<>();
     private final List<RaftGroup> groups = new ArrayList<>();
     @TempDir private Path data;
+    private volatile long clockStepMillis;
+    private final Clock clock =
+            new Clock() {
+                @Override
+                public long nanoTime() {
+                    return Clock.SYSTEM.nanoTime();
+                }
+
+                @Override
+                public long wallMillis() {
+                    return Clock.SYSTEM.wallMillis() + clockStepMillis;
+                }
+            };
 
     /** Answers what it is given. */
     private static final class Echo implements StateMachine {
@@ -90,6 +104,7 @@ class MicrometerMetricsTest {
                             .transport(NettyTransport.plaintext())
                             .options(RaftOptions.defaults().with().maxPayloadBytes(1000).build())
                             .metrics(mine)
+                            .clock(clock)
                             .start();
             mine.bind(host);
             registries.add(registry);
@@ -179,6 +194,10 @@ class MicrometerMetricsTest {
         await().until(() -> gauge(here, "lockstep.group.applied") == 21);
         assertThat(gauge(here, "lockstep.group.committed")).isEqualTo(21);
         assertThat(gauge(here, "lockstep.group.term")).isPositive();
+        clockStepMillis = 3_600_000;
+        assertThat(gauge(here, "lockstep.group.clock.offset.seconds")).isBetween(-3660.0, -3540.0);
+        assertThat(gauge(here, "lockstep.clock.offset.seconds")).isBetween(3540.0, 3660.0);
+        clockStepMillis = 0;
         await().until(() -> gauge(here, "lockstep.proposals.pending") == 0);
         await().until(() -> gauge(here, "lockstep.pending.bytes") == 0);
         await().until(() -> gauge(here, "lockstep.log.queue") == 0);
