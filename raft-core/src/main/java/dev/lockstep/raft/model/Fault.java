@@ -68,7 +68,12 @@ public record Fault(Code code, String message) {
         /** The state machine threw an exception. */
         STATE_MACHINE_FAILED,
         /** An internal invariant was violated. This is a bug in Lockstep. */
-        BUG
+        BUG,
+        /**
+         * An {@link OutOfMemoryError}, {@link StackOverflowError} or {@link LinkageError}
+         * interrupted the host's work. The whole host has stopped and must be restarted.
+         */
+        JVM_ERROR
     }
 
     @Override

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -19,9 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class OpenGroup implements RaftGroup {
     private final GroupHandle handle;
     private final NodeId node;
+    private final FailStop failStop;
 
     OpenGroup(GroupHandle handle, HostIdentity identity) {
         this.handle = handle;
+        this.failStop = handle.callbacks().failStop();
         this.node = identity.node();
     }
 
@@ -32,32 +35,32 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return handle.propose(command);
+        return failStop.call(() -> handle.propose(command));
     }
 
     @Override
     public CompletableFuture<RaftSession> openSession() {
-        return handle.openSession(OpenSession::new);
+        return failStop.call(() -> handle.openSession(OpenSession::new));
     }
 
     @Override
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
-        return handle.proposeOnce(command);
+        return failStop.call(() -> handle.proposeOnce(command));
     }
 
     @Override
     public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
-        return handle.read(query, level);
+        return failStop.call(() -> handle.read(query, level));
     }
 
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
-        return handle.proposeStamped(command);
+        return failStop.call(() -> handle.proposeStamped(command));
     }
 
     @Override
     public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
-        return handle.readStamped(query, level);
+        return failStop.call(() -> handle.readStamped(query, level));
     }
 
     @Override
@@ -98,51 +101,52 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<GroupReport> report() {
-        return handle.operator().report(peers -> new GroupReport(status(), peers));
+        return failStop.call(
+                () -> handle.operator().report(peers -> new GroupReport(status(), peers)));
     }
 
     @Override
     public CompletableFuture<Integer> copies(long index) {
-        return handle.operator().copies(index);
+        return failStop.call(() -> handle.operator().copies(index));
     }
 
     @Override
     public CompletableFuture<NodeId> awaitLeader() {
-        return handle.operator().awaitLeader();
+        return failStop.call(() -> handle.operator().awaitLeader());
     }
 
     @Override
     public CompletableFuture<Configuration> awaitVoter(NodeId voter) {
-        return handle.operator().awaitVoter(voter);
+        return failStop.call(() -> handle.operator().awaitVoter(voter));
     }
 
     @Override
     public CompletableFuture<Long> awaitReady() {
-        return handle.awaitReady();
+        return failStop.call(() -> handle.awaitReady());
     }
 
     @Override
     public CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target) {
-        return handle.operator().transferLeadership(target);
+        return failStop.call(() -> handle.operator().transferLeadership(target));
     }
 
     @Override
     public CompletableFuture<Long> snapshot() {
-        return handle.operator().snapshot();
+        return failStop.call(() -> handle.operator().snapshot());
     }
 
     @Override
     public CompletableFuture<Configuration> changeMembers(MembershipChange change) {
-        return handle.operator().changeMembers(change);
+        return failStop.call(() -> handle.operator().changeMembers(change));
     }
 
     @Override
     public CompletableFuture<Void> stopped() {
-        return handle.stopped();
+        return failStop.call(() -> handle.stopped());
     }
 
     @Override
     public void close() {
-        handle.close();
+        failStop.run(handle::close);
     }
 }

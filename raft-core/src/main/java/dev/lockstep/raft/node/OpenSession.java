@@ -14,11 +14,11 @@ record OpenSession(SessionHandle handle) implements RaftSession {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return handle.propose(command);
+        return handle.failStop().call(() -> handle.propose(command));
     }
 
     @Override
     public void close() {
-        handle.close();
+        handle.failStop().run(handle::close);
     }
 }

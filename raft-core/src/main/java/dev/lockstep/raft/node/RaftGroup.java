@@ -277,7 +277,9 @@ public interface RaftGroup extends AutoCloseable {
      * has halted or failed to open must also be closed before the future completes.
      *
      * @return a future without a timeout. It fails with {@link OutcomeUnknown} if the host is
-     *     closed while the state machine is hung and may still be running
+     *     closed while the state machine is hung and may still be running. It also fails that way,
+     *     with the error as its cause, as soon as a JVM error stops the host; close the host before
+     *     the database then
      */
     CompletableFuture<Void> stopped();
 }

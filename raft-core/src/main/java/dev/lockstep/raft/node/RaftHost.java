@@ -136,7 +136,8 @@ public final class RaftHost implements AutoCloseable {
      *     RaftGroup#stopped}), or this host is closed
      */
     public RaftGroup open(String group, StateMachine machine) {
-        return groupOf(runtime.groups().open(GroupId.of(group), machine));
+        return runtime.failStop()
+                .call(() -> groupOf(runtime.groups().open(GroupId.of(group), machine)));
     }
 
     /**
@@ -162,7 +163,12 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {
-        return groupOf(runtime.groups().open(GroupId.of(group), initialVoters, machine));
+        return runtime.failStop()
+                .call(
+                        () ->
+                                groupOf(
+                                        runtime.groups()
+                                                .open(GroupId.of(group), initialVoters, machine)));
     }
 
     /**
@@ -182,7 +188,8 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup join(String group, StateMachine machine) {
-        return groupOf(runtime.groups().join(GroupId.of(group), machine));
+        return runtime.failStop()
+                .call(() -> groupOf(runtime.groups().join(GroupId.of(group), machine)));
     }
 
     /**
@@ -196,7 +203,8 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup openWitness(String group) {
-        return groupOf(runtime.groups().openWitness(GroupId.of(group)));
+        return runtime.failStop()
+                .call(() -> groupOf(runtime.groups().openWitness(GroupId.of(group))));
     }
 
     /**
@@ -212,7 +220,12 @@ public final class RaftHost implements AutoCloseable {
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup openWitness(String group, List<NodeId> initialVoters) {
-        return groupOf(runtime.groups().openWitness(GroupId.of(group), initialVoters));
+        return runtime.failStop()
+                .call(
+                        () ->
+                                groupOf(
+                                        runtime.groups()
+                                                .openWitness(GroupId.of(group), initialVoters)));
     }
 
     /**
@@ -232,7 +245,7 @@ public final class RaftHost implements AutoCloseable {
      *     a transfer
      */
     public CompletableFuture<LeaderBalance> balanceLeaders() {
-        return runtime.balanceLeaders();
+        return runtime.failStop().call(() -> runtime.balanceLeaders());
     }
 
     /**
@@ -256,7 +269,7 @@ public final class RaftHost implements AutoCloseable {
      *     as a member, and with {@link OutcomeUnknown} if the disk is full or has failed
      */
     public CompletableFuture<Void> remove(String group) {
-        return runtime.groups().remove(GroupId.of(group), false);
+        return runtime.failStop().call(() -> runtime.groups().remove(GroupId.of(group), false));
     }
 
     /**
@@ -266,7 +279,7 @@ public final class RaftHost implements AutoCloseable {
      * acknowledged data.
      */
     public CompletableFuture<Void> removeThoughMember(String group) {
-        return runtime.groups().remove(GroupId.of(group), true);
+        return runtime.failStop().call(() -> runtime.groups().remove(GroupId.of(group), true));
     }
 
     /**

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -77,21 +78,22 @@ public final class TypedGroup<C, A> {
             CompletableFuture<Payload> request,
             Function<Throwable, RaftException> onDecodeFailure) {
         CompletableFuture<A> response = request.newIncompleteFuture();
-        CompletableFuture<Payload> unused =
-                request.whenComplete(
-                        (payload, cause) -> {
-                            if (cause != null) {
-                                response.completeExceptionally(cause);
-                                return;
-                            }
-                            try {
-                                response.complete(responses.decode(payload));
-                            } catch (Throwable e) {
-                                RaftException failure = onDecodeFailure.apply(e);
-                                failure.initCause(e);
-                                response.completeExceptionally(failure);
-                            }
-                        });
+        DerivedCall.whenComplete(
+                request,
+                response,
+                (payload, cause) -> {
+                    if (cause != null) {
+                        response.completeExceptionally(cause);
+                        return;
+                    }
+                    try {
+                        response.complete(responses.decode(payload));
+                    } catch (Throwable e) {
+                        RaftException failure = onDecodeFailure.apply(e);
+                        failure.initCause(e);
+                        response.completeExceptionally(failure);
+                    }
+                });
         return response;
     }
 }

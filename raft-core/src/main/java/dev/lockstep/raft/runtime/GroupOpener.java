@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.spi.Clock;
@@ -131,6 +132,7 @@ final class GroupOpener {
                     onRecovered(recover(request), request);
                 }
             } catch (Throwable e) {
+                JvmErrors.rethrow(e);
                 notOpened(request.handle(), OpeningFaults.of(e), e);
             }
         }
@@ -145,6 +147,7 @@ final class GroupOpener {
         try {
             store.makeReplicas(asWitness);
         } catch (Throwable e) {
+            JvmErrors.rethrow(e);
             LOG.debug("Creating replicas failed; each affected group reports its own error", e);
         }
     }
@@ -183,6 +186,7 @@ final class GroupOpener {
         } catch (StorageException e) {
             notOpened(request.handle(), e.fault(), e);
         } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
             notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
         }
     }
@@ -234,6 +238,7 @@ final class GroupOpener {
                 replica.restore(snapshot);
             }
         } catch (Throwable e) {
+            JvmErrors.rethrow(e);
             notOpened(request.handle(), OpeningFaults.notLoaded(group, recovered, e), e);
             return;
         }

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.StoredReplica;
@@ -74,6 +75,7 @@ final class GroupRemoval {
                                     + "); it completes once there is free space, unless the "
                                     + "host stops first");
         } catch (Throwable e) {
+            JvmErrors.rethrow(e);
             failure = unknown("the disk failed: " + e);
         }
         onFinished.run();

@@ -8,6 +8,7 @@ import dev.lockstep.raft.runtime.GroupOpener.Request;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.request.PendingBytes;
@@ -135,6 +136,10 @@ public final class HostGroups {
         LoopPlacement.Assignment assignment;
         long seed;
         synchronized (this) {
+            HostFailure failure = callbacks.failStop().failure();
+            if (failure != null) {
+                throw new IllegalStateException(failure.fault().toString(), failure.cause());
+            }
             if (closed) {
                 throw new IllegalStateException("this host is closed");
             }
@@ -228,6 +233,16 @@ public final class HostGroups {
         return List.copyOf(open.values());
     }
 
+    /** Forgets the groups that could not close, because the host has failed. */
+    void forgetRemaining() {
+        for (GroupHandle handle : close()) {
+            first.metrics().groupClosed(handle.group());
+            synchronized (this) {
+                open.remove(handle.group().key());
+            }
+        }
+    }
+
     /** Expires pending removals during shutdown, when their timers no longer fire. */
     void expireRemovals() {
         List<GroupRemoval> left;
@@ -238,6 +253,10 @@ public final class HostGroups {
     }
 
     private @Nullable NotDone refusalToRemove(GroupId group, @Nullable GroupHandle handle) {
+        HostFailure failure = callbacks.failStop().failure();
+        if (failure != null) {
+            return failure.notDone();
+        }
         if (closed) {
             return new NotDone(
                     NotDone.Reason.CLOSED,

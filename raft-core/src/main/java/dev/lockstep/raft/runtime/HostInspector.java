@@ -7,6 +7,8 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RecentError;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.FailStop;
+import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.loop.LoopWatch;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -30,6 +32,7 @@ public final class HostInspector {
     private final GroupCommitWriter writer;
     private final RecentErrors errors;
     private final LoopWatch watch;
+    private final FailStop failStop;
     private final Collection<GroupHandle> open;
     private final Supplier<@Nullable HostShutdown> shutdown;
 
@@ -45,6 +48,7 @@ public final class HostInspector {
             GroupCommitWriter writer,
             RecentErrors errors,
             LoopWatch watch,
+            FailStop failStop,
             Collection<GroupHandle> open,
             Supplier<@Nullable HostShutdown> shutdown) {
         this.loops = loops;
@@ -52,6 +56,7 @@ public final class HostInspector {
         this.writer = writer;
         this.errors = errors;
         this.watch = watch;
+        this.failStop = failStop;
         this.open = open;
         this.shutdown = shutdown;
     }
@@ -111,6 +116,11 @@ public final class HostInspector {
      * @param needed selects the groups that must be ready
      */
     public Health health(long maxUnapplied, Predicate<GroupId> needed) {
+        HostFailure failure = failStop.failure();
+        if (failure != null) {
+            List<String> failed = List.of(failure.fault().toString());
+            return new Health(failed, failed);
+        }
         HostShutdown end = shutdown.get();
         if (end != null && end.isDone()) {
             List<String> closed = List.of("this host is closed");

@@ -7,7 +7,9 @@ import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
 import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.LoopWatch;
+import dev.lockstep.raft.runtime.loop.Watchdog;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.runtime.monitor.GuardedListener;
 import dev.lockstep.raft.runtime.monitor.GuardedMetrics;
@@ -49,6 +51,7 @@ import org.jspecify.annotations.Nullable;
  *   end            the completion loop, for results not from the local state machine
  *   callbacks      started on demand, for callbacks that the application's executor rejects
  *   apply-n        state machines
+ *   watchdog       reports a JVM error that has stopped the host
  * </pre>
  */
 public final class HostRuntime {
@@ -78,6 +81,11 @@ public final class HostRuntime {
     private final HostGroups groups;
     private final LoopWatch watch;
     private final HostInspector inspector;
+    private final FailStop failStop = new FailStop();
+    private final Watchdog watchdog = new Watchdog(failStop);
+
+    /** Whether a failure has halted the groups, so that shutdown must not wait for them. */
+    private volatile boolean halted;
 
     /** Null until shutdown starts. Written under this object's lock. */
     private volatile @Nullable HostShutdown shutdown;
@@ -159,13 +167,14 @@ public final class HostRuntime {
                         open::get,
                         parts.coreLoops(),
                         random.nextLong());
-        logLoop = workers.loop("log");
-        readLoop = workers.loop("read");
+        Workers guarded = name -> failStop.guard(workers.loop(name));
+        logLoop = guarded.loop("log");
+        readLoop = guarded.loop("read");
         for (int i = 0; i < SNAPSHOT_LOOPS; i++) {
-            snapshotLoops.add(workers.loop("snapshot-" + i));
+            snapshotLoops.add(failStop.observe(workers.loop("snapshot-" + i)));
         }
-        receiveLoop = workers.loop("receive");
-        completionLoop = workers.loop("end");
+        receiveLoop = guarded.loop("receive");
+        completionLoop = failStop.observe(workers.loop("end"));
         Executor application = parts.callbacks();
         callbacks =
                 new Callbacks(
@@ -173,8 +182,9 @@ public final class HostRuntime {
                         application == null
                                 ? null
                                 : new ApplicationExecutor(
-                                        application, this::startFallbackLoop, clock));
-        applyLoops = new ApplyLoops(workers, parts.applyLoops(), clock);
+                                        application, this::startFallbackLoop, clock, failStop),
+                        failStop);
+        applyLoops = new ApplyLoops(guarded, parts.applyLoops(), clock);
         placement = new LoopPlacement(hostLoops.all(), applyLoops, snapshotLoops);
         LogEventRouter logEvents = new LogEventRouter(hostLoops, store, listener);
         GroupCommitWriter writer =
@@ -204,18 +214,48 @@ public final class HostRuntime {
         transport.start(
                 store.identity(),
                 parts.peers(),
-                new TransportReceiver(
-                        hostLoops, hostLoops.first().failureDetector(), store, listener));
+                new GuardedReceiver(
+                        new TransportReceiver(
+                                hostLoops, hostLoops.first().failureDetector(), store, listener),
+                        failStop));
         rollback.started(transport::close);
-        hostLoops.start(transport.loop(), workers, writer);
+        EventLoop lent = transport.loop();
+        hostLoops.start(lent == null ? null : failStop.guard(lent), guarded, writer);
         writer.start();
         watch = new LoopWatch(clock, parts.stallTimeout(), listener);
         inspector =
                 new HostInspector(
-                        hostLoops, logEvents, writer, errors, watch, open.values(), () -> shutdown);
+                        hostLoops,
+                        logEvents,
+                        writer,
+                        errors,
+                        watch,
+                        failStop,
+                        open.values(),
+                        () -> shutdown);
+        Runnable report =
+                new FailureReporter(self.node(), failStop, groups, listener, this::groupsHalted);
         if (workers.canStall()) {
             watchLoops(parts.stallTimeout().toNanos());
+            rollback.started(watchdog::close);
+            watchdog.start(self.node(), report);
+        } else {
+            watchdog.startWithoutThread(report);
         }
+    }
+
+    private void groupsHalted() {
+        watch.close();
+        applyLoops.close();
+        halted = true;
+        HostShutdown end = shutdown;
+        if (end != null) {
+            end.skipGroups();
+        }
+    }
+
+    public FailStop failStop() {
+        return failStop;
     }
 
     /**
@@ -234,7 +274,7 @@ public final class HostRuntime {
     }
 
     private EventLoop startFallbackLoop() {
-        EventLoop loop = workers.loop(CALLBACKS);
+        EventLoop loop = failStop.observe(workers.loop(CALLBACKS));
         if (workers.canStall()) {
             watch.add(CALLBACKS, loop, false);
         }
@@ -274,7 +314,10 @@ public final class HostRuntime {
      */
     public void close(Duration atMost) throws IOException {
         Duration timeout = atMost.compareTo(MAX_CLOSE_TIMEOUT) < 0 ? atMost : MAX_CLOSE_TIMEOUT;
-        HostShutdown end = shutdown(timeout.dividedBy(2));
+        HostShutdown end = failStop.call(() -> shutdown(timeout.dividedBy(2)));
+        if (halted) {
+            end.skipGroups();
+        }
         if (!isInOwnLoop() && !end.inLoop()) {
             end.await(timeout);
         }
@@ -288,12 +331,35 @@ public final class HostRuntime {
             if (shutdown != null) {
                 return shutdown;
             }
-            sequence = new HostShutdown(store.identity().node(), workers);
-            shutdown = sequence;
             open = groups.close();
+            watch.close();
+            applyLoops.close();
+            sequence = planShutdown(timeout);
+            shutdown = sequence;
         }
-        watch.close();
-        applyLoops.close();
+        if (!failStop.hasFailed()) {
+            sequence.start(open, hostLoops.first(), timeout, failStop);
+        }
+        return sequence;
+    }
+
+    /** If no thread can be started, stops the host abruptly, which frees the watchdog's thread. */
+    private EventLoop startShutdownLoop() {
+        try {
+            return workers.loop("close");
+        } catch (OutOfMemoryError e) {
+            EventLoop spare = watchdog.loop();
+            if (spare == null) {
+                throw e;
+            }
+            failStop.fail(e);
+            return spare;
+        }
+    }
+
+    private HostShutdown planShutdown(Duration timeout) {
+        HostShutdown sequence =
+                new HostShutdown(store.identity().node(), workers, startShutdownLoop());
         // First close the loops that use the disk and post to the core loops. State machines and
         // callbacks come last, because they are application code and may be stuck.
         sequence.then("close", () -> scheduleReleaseTimeout(timeout.dividedBy(2)))
@@ -310,10 +376,13 @@ public final class HostRuntime {
                 .then("close", groups::expireRemovals)
                 .then("close", store::close)
                 .thenMarkStorageClosed()
+                .then("close", groups::forgetRemaining)
                 .then("close", metrics::hostClosed);
         applyLoops.all().forEach(each -> sequence.then(each.name(), each.loop()::close));
-        sequence.then("end", completionLoop::close).then(CALLBACKS, callbacks::close);
-        sequence.start(open, first, timeout);
+        sequence.then("end", completionLoop::close)
+                .then("watchdog", watchdog::close)
+                .then(CALLBACKS, callbacks::close);
+
         return sequence;
     }
 
@@ -327,6 +396,7 @@ public final class HostRuntime {
     private boolean isInOwnLoop() {
         return hostLoops.first().loop().inLoop()
                 || callbacks.inFallbackLoop()
+                || watchdog.inLoop()
                 || ownLoops().stream().anyMatch(EventLoop::inLoop);
     }
 

@@ -2,6 +2,8 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.FailStop;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
@@ -9,6 +11,7 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,17 +52,29 @@ final class HostShutdown {
     /** Whether the storage is closed, so that another host may open it. */
     private volatile boolean storageClosed;
 
-    private record Step(String name, Action end) {}
+    /** Confined to the loop. */
+    private boolean stepsStarted;
+
+    private record Step(String name, Action end) implements Runnable {
+        @Override
+        public void run() {
+            try {
+                end.run();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
 
     /** Closes a resource and waits until it is closed. */
     interface Action {
         void run() throws IOException;
     }
 
-    HostShutdown(NodeId node, Workers workers) {
+    HostShutdown(NodeId node, Workers workers, EventLoop loop) {
         this.node = node;
         this.workers = workers;
-        this.loop = workers.loop("close");
+        this.loop = loop;
     }
 
     /** Appends a step, named after the loop that it waits for. */
@@ -79,7 +94,7 @@ final class HostShutdown {
      * @param host the first core loop
      * @param timeout the time after which groups are stopped even if requests are pending
      */
-    void start(List<GroupHandle> open, CoreLoop host, Duration timeout) {
+    void start(List<GroupHandle> open, CoreLoop host, Duration timeout, FailStop failStop) {
         groups = open;
         first = host.name();
         Map<Boolean, List<GroupHandle>> byLead =
@@ -96,10 +111,17 @@ final class HostShutdown {
                         .map(group -> group.lifecycle().stopped())
                         .toArray(CompletableFuture<?>[]::new);
         CompletableFuture<Void> unusedParts =
-                CompletableFuture.allOf(stopped).thenRunAsync(this::runSteps, loop::execute);
+                CompletableFuture.allOf(stopped)
+                        .thenRunAsync(this::runSteps, loop::execute)
+                        .whenComplete(failStop::stageEnded);
         for (int i = 0; i < MAX_CONCURRENT_CLOSES; i++) {
             closeNext(waiting, host);
         }
+    }
+
+    /** Runs the steps without waiting for the groups, whose loops have stopped. Idempotent. */
+    void skipGroups() {
+        loop.execute(this::runSteps);
     }
 
     private static boolean leads(GroupHandle group) {
@@ -117,13 +139,18 @@ final class HostShutdown {
     }
 
     private void runSteps() {
+        if (stepsStarted) {
+            return;
+        }
+        stepsStarted = true;
         IOException failure = null;
-        for (Step step : steps) {
+        for (int i = 0; i < steps.size(); i++) { // no iterator: the heap may be full
+            Step step = steps.get(i);
             current = step.name();
             try {
-                step.end().run();
-            } catch (IOException e) {
-                failure = e;
+                JvmErrors.retry(step);
+            } catch (UncheckedIOException e) {
+                failure = e.getCause();
             } catch (Throwable e) {
                 Throwables.log(LOG, "Shutdown step {} failed; this is a bug", step.name(), e);
             }

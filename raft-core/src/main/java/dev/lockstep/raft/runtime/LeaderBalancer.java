@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -39,7 +38,7 @@ final class LeaderBalancer {
     private final NodeId self;
     private final CoreLoop host;
     private final List<GroupHandle> groups;
-    private final Executor callbacks;
+    private final Callbacks callbacks;
     private final Map<GroupHandle, List<NodeId>> substitutes = new ConcurrentHashMap<>();
     private final Queue<Transfer> transfers = new ConcurrentLinkedQueue<>();
     private final AtomicInteger activeChains = new AtomicInteger(MAX_CONCURRENT_TRANSFERS);
@@ -86,7 +85,8 @@ final class LeaderBalancer {
                 CompletableFuture.anyOf(heard, stopped)
                         .thenCompose(now -> collectCandidates())
                         .thenRunAsync(this::plan, callbacks)
-                        .thenRun(this::startTransfers);
+                        .thenRun(this::startTransfers)
+                        .whenComplete(callbacks.failStop()::stageEnded);
         return future;
     }
 
@@ -169,7 +169,9 @@ final class LeaderBalancer {
                             .transferIfEligible(next.to())
                             .handle((leader, cause) -> recordOutcome(group, leader, cause));
             if (!given.isDone()) {
-                CompletableFuture<Void> unusedNext = given.thenRun(this::transferNext);
+                CompletableFuture<Void> unusedNext =
+                        given.thenRun(this::transferNext)
+                                .whenComplete(callbacks.failStop()::stageEnded);
                 return;
             }
         }

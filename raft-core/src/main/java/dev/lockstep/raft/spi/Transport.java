@@ -113,5 +113,12 @@ public interface Transport extends AutoCloseable {
          * @param fault the reason
          */
         void refused(@Nullable NodeId peer, Fault fault);
+
+        /**
+         * Signals that the transport cannot continue, for example because an {@link
+         * OutOfMemoryError} interrupted its work. The host stops with {@link Fault.Code#JVM_ERROR}.
+         * Any thread may call this method, even when the heap is full.
+         */
+        default void failed(Throwable cause) {}
     }
 }

@@ -62,8 +62,7 @@ class GroupOpenerTest {
     private final List<GroupHandle> closed = new ArrayList<>();
     private boolean failsToOpen;
     private @Nullable Error thrownByListener;
-    private boolean failsTwice;
-    private boolean clockFails;
+    private boolean throwsOnce;
     private final CoreLoop host =
             RecordingTransport.host(clock, new ArrayList<>(), RaftMetrics.NONE);
     private final LogStore store =
@@ -83,18 +82,15 @@ class GroupOpenerTest {
         public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {
             Error thrown = thrownByListener;
             if (thrown != null) {
-                thrownByListener = failsTwice ? null : thrown;
-                clockFails = failsTwice;
+                thrownByListener = throwsOnce ? null : thrown;
+
                 throw thrown;
             }
         }
     }
 
     private long now() {
-        if (clockFails) {
-            clockFails = false;
-            throw new InternalError("thrown by a test, too");
-        }
+
         return nowNanos;
     }
 
@@ -242,7 +238,7 @@ class GroupOpenerTest {
             passTime();
         }
         assertThat(group.view().roleView().role()).isEqualTo(Role.LEADER);
-        thrownByListener = new InternalError("thrown by a test");
+        thrownByListener = new AssertionError("thrown by a test");
         CompletableFuture<Void> end = group.lifecycle().close();
         for (int i = 0; i < 10 && !end.isDone(); i++) {
             passTime();
@@ -254,21 +250,19 @@ class GroupOpenerTest {
 
     /** Its core has lost effects, so what it wants later would be carried out over a gap. */
     @Test
-    void aReplicaThatBrokeStopsThoughItCouldNotBeReportedAtOnce() {
+    void replicaHaltsWhenAnEffectThrows() {
         host.start("core", loop, writer);
         GroupHandle group = open("g");
         for (int i = 0; i < 10 && group.view().roleView().role() != Role.LEADER; i++) {
             passTime();
         }
-        thrownByListener = new InternalError("thrown by a test");
-        failsTwice = true;
+        thrownByListener = new AssertionError("thrown by a test");
+        throwsOnce = true;
         Replica replica = Objects.requireNonNull(host.replicas().get(group.group().key()));
         group.turn().post(() -> replica.step(new Event.Resign()));
         loop.runAll();
         assertThat(thrownByListener).isNull();
-        assertThat(group.view().roleView().role()).isNotEqualTo(Role.HALTED);
-        group.turn().post(() -> replica.step(Event.Wake.INSTANCE)); // or whatever comes next
-        loop.runAll();
+
         assertThat(group.view().roleView().role()).isEqualTo(Role.HALTED);
         assertThat(group.view().roleView().fault().code()).isEqualTo(Fault.Code.BUG);
     }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.spi.Clock;
@@ -58,9 +59,6 @@ public final class Applier {
 
     /** Set after a failure. The state machine is not called again. */
     private volatile boolean stopped;
-
-    /** A failure that has not been reported yet, or null. */
-    private @Nullable Throwable unreportedFailure;
 
     private volatile boolean closed;
 
@@ -131,6 +129,12 @@ public final class Applier {
     /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */
     public void close() {
         closed = true;
+    }
+
+    /** Also ends the running batch and snapshot, because the host has failed. Thread-safe. */
+    public void abort() {
+        closed = true;
+        stopped = true;
     }
 
     /**
@@ -229,25 +233,15 @@ public final class Applier {
      */
     private void stopFor(Throwable cause) {
         stopped = true;
-        unreportedFailure = cause;
-        reportFailure();
-    }
-
-    /** Reports the failure. If that runs out of memory, the next batch retries it. */
-    private void reportFailure() {
-        Throwable cause = unreportedFailure;
-        if (cause != null) {
-            failed.accept(ApplyFaults.internalError(group, cause));
-            unreportedFailure = null;
-            log.error(LOG, "{}: internal error while applying entries", group, cause);
-        }
+        JvmErrors.rethrow(cause);
+        failed.accept(ApplyFaults.internalError(group, cause));
+        log.error(LOG, "{}: internal error while applying entries", group, cause);
     }
 
     private void applyNow(List<Entry> entries, @Nullable Proposal[] waiting) {
         if (closed) {
             return;
         }
-        reportFailure();
         try {
             applyAll(entries, waiting);
         } catch (Throwable e) {
@@ -316,6 +310,7 @@ public final class Applier {
             durable.commit(last);
         } catch (Throwable e) {
             stopped = true;
+            JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine failed to commit up to {}", group, last, e);
             failed.accept(ApplyFaults.notCommitted(group, last, e));
             return;
@@ -339,6 +334,7 @@ public final class Applier {
             }
         } catch (Throwable e) {
             stopped = true;
+            JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
             failed.accept(ApplyFaults.machineThrew(group, entry.position(), e));
             return;

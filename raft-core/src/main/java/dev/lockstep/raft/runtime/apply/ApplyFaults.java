@@ -62,7 +62,7 @@ public final class ApplyFaults {
                         + ": "
                         + Throwables.text(cause)
                         + ". Committed entries cannot be skipped, so this replica has stopped. "
-                        + "Acknowledged writes are safe. Open the group again. Unless the "
-                        + "process ran out of memory, please report this with the log output.");
+                        + "Acknowledged writes are safe. Open the group again. Please "
+                        + "report this with the log output.");
     }
 }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
@@ -84,6 +85,9 @@ public final class QueryRunner {
                 check.otherwise().run();
             }
         } catch (Throwable e) {
+            if (read.isDone()) {
+                JvmErrors.rethrow(e); // the result may have been lost on its way to the future
+            }
             NotDone cause =
                     new NotDone(
                             NotDone.Reason.QUERY_FAILED,

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotSection;
@@ -83,6 +84,7 @@ final class SnapshotRestorer {
             }
             return null;
         } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
             StorageException damage = reader == null ? null : reader.damage();
             if (damage != null || e instanceof StorageException) {
                 return unreadable(id.toString(), damage != null ? damage : (StorageException) e);
@@ -115,16 +117,7 @@ final class SnapshotRestorer {
     }
 
     private Fault unreadable(String which, Throwable e) {
-        if (e instanceof OutOfMemoryError error) {
-            return new Fault(
-                    Fault.Code.STORAGE_FAILED,
-                    "snapshot "
-                            + which
-                            + " of group "
-                            + group
-                            + " cannot be read, so this replica has stopped: "
-                            + Throwables.outOfMemory(error));
-        }
+        JvmErrors.rethrow(e);
         Fault known =
                 e instanceof StorageException named
                         ? named.fault()

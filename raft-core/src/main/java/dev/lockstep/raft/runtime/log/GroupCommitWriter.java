@@ -7,7 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
-import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -323,6 +323,7 @@ public final class GroupCommitWriter {
         } catch (Throwable e) {
             // Never retry: the disk's state is unknown after a failed sync. An Error is equally
             // fatal, because later writes would follow a gap.
+            JvmErrors.rethrow(e); // stops the whole host, and is no fault of the disk
             Fault fault = faultOf(e);
             failure = fault;
             listener.failed(fault);
@@ -442,11 +443,7 @@ public final class GroupCommitWriter {
     }
 
     public static Fault faultOf(Throwable e) {
-        if (e instanceof OutOfMemoryError error) {
-            return new Fault(
-                    Fault.Code.STORAGE_FAILED,
-                    "a log operation failed: " + Throwables.outOfMemory(error));
-        }
+
         return e instanceof StorageException known
                 ? known.fault()
                 : new Fault(

@@ -28,6 +28,7 @@ public final class ApplicationExecutor implements Executor {
     private final Executor delegate;
     private final Supplier<EventLoop> loopFactory;
     private final Clock clock;
+    private final FailStop failStop;
 
     /** The fallback loop, or null before the first rejection. */
     private @Nullable EventLoop fallback;
@@ -41,7 +42,9 @@ public final class ApplicationExecutor implements Executor {
     private long reportedNanos;
 
     /** Creates a wrapper that obtains its fallback loop from the supplier on first use. */
-    public ApplicationExecutor(Executor delegate, Supplier<EventLoop> loopFactory, Clock clock) {
+    public ApplicationExecutor(
+            Executor delegate, Supplier<EventLoop> loopFactory, Clock clock, FailStop failStop) {
+        this.failStop = failStop;
         this.delegate = delegate;
         this.loopFactory = loopFactory;
         this.clock = clock;
@@ -49,7 +52,8 @@ public final class ApplicationExecutor implements Executor {
 
     @Override
     public void execute(Runnable callback) {
-        Runnable task = () -> runMarked(callback);
+        Runnable marked = () -> runMarked(callback);
+        Runnable task = () -> failStop.runTask(marked);
         try {
             delegate.execute(task);
         } catch (Throwable e) {

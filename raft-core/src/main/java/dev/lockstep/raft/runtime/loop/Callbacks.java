@@ -10,10 +10,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Callbacks implements Executor {
     private final Executor completionLoop;
+    private final FailStop failStop;
     private final @Nullable ApplicationExecutor application;
 
     /** The thread that is running a task of the completion loop, if any. */
     private volatile @Nullable Thread completionThread;
+
+    /** Creates a dispatcher for calls that need no outcome if their host fails. */
+    public Callbacks(Executor completionLoop, @Nullable ApplicationExecutor application) {
+        this(completionLoop, application, new FailStop());
+    }
 
     /**
      * Creates the dispatcher for one host.
@@ -21,7 +27,9 @@ public final class Callbacks implements Executor {
      * @param completionLoop delivers the results that do not come from the local state machine
      * @param application the application's executor, or null to run callbacks on the host's loops
      */
-    public Callbacks(Executor completionLoop, @Nullable ApplicationExecutor application) {
+    public Callbacks(
+            Executor completionLoop, @Nullable ApplicationExecutor application, FailStop failStop) {
+        this.failStop = failStop;
         this.completionLoop = task -> completionLoop.execute(() -> runOnCompletionLoop(task));
         this.application = application;
     }
@@ -34,6 +42,10 @@ public final class Callbacks implements Executor {
         } finally {
             completionThread = outer;
         }
+    }
+
+    public FailStop failStop() {
+        return failStop;
     }
 
     public Executor completionLoop() {

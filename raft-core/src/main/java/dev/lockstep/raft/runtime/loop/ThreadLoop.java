@@ -65,7 +65,8 @@ public final class ThreadLoop implements EventLoop {
         if (inLoop()) {
             add(entry);
         } else {
-            execute(() -> add(entry));
+            Runnable adding = () -> add(entry);
+            execute(() -> JvmErrors.retry(adding)); // the caller could not learn of a failure
         }
         return () -> {
             entry.task = null;
@@ -106,6 +107,16 @@ public final class ThreadLoop implements EventLoop {
     }
 
     private void run() {
+        while (!ended) {
+            try {
+                runUntilClosed();
+            } catch (OutOfMemoryError e) {
+                JvmErrors.pause(); // from the loop's own bookkeeping, which has lost no task
+            }
+        }
+    }
+
+    private void runUntilClosed() {
         while (true) {
             Runnable task = tasks.poll();
             if (task != null) {

@@ -23,14 +23,6 @@ public final class Throwables {
         }
     }
 
-    /** Describes the error and its remedy, for the message of a fault. */
-    public static String outOfMemory(OutOfMemoryError error) {
-        return "the JVM ran out of memory ("
-                + text(error)
-                + "). Acknowledged writes are safe. Raise the limit that was reached (-Xmx,"
-                + " -XX:MaxDirectMemorySize or the thread limit) and restart.";
-    }
-
     /**
      * Logs an error with its stack trace.
      *

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -308,6 +309,7 @@ public final class CoreLoop implements CoreScheduler {
         try {
             task.run();
         } catch (Throwable e) {
+            JvmErrors.rethrow(e);
             Throwables.log(LOG, "A task on core loop {} failed; this is a bug", name, e);
         }
     }

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
 import java.io.IOException;
@@ -77,6 +78,7 @@ final class EntryLoader {
         if (from < core.firstIndex() || core.termAt(from) != termThen) {
             replica.step(new Event.Loaded(from, List.of()));
         } else if (isCorruption(cause)) {
+            JvmErrors.rethrow(cause);
             replica.step(
                     new Event.Damaged(
                             new LogPosition(termThen, from),
@@ -86,6 +88,7 @@ final class EntryLoader {
                     .warn(LOG, "Out of memory while reading entries of group {}; retrying", group);
             later.accept(() -> load(effect, termThen));
         } else {
+            JvmErrors.rethrow(cause);
             replica.fail(GroupCommitWriter.faultOf(cause));
         }
     }

@@ -260,7 +260,7 @@ public final class GroupHandle implements PendingCall.Group {
     }
 
     private <T> ClientFuture<T> readFuture(ReadLevel level, ClientFuture.Mapper<T> mapper) {
-        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY);
+        PendingCall<T> call = PendingCall.readOnly(this, PendingCall.Route.CORE_APPLY);
         if (level.equals(ReadLevel.LINEARIZABLE)) {
             call.needsQuorum();
         }
@@ -356,10 +356,15 @@ public final class GroupHandle implements PendingCall.Group {
     public CompletableFuture<Void> stopped() {
         PendingCall<Void> call = new PendingCall<>(this, PendingCall.Route.CORE_APPLY_COMPLETION);
         CompletableFuture<Void> result = call.future();
-        CompletableFuture<Void> unusedEnd =
+        CompletableFuture<?> unusedEnd =
                 lifecycle
                         .idle()
-                        .whenComplete((done, cause) -> call.deliver(() -> end(result, cause)));
+                        .handle(
+                                (done, cause) -> {
+                                    call.deliver(() -> end(result, cause));
+                                    return null;
+                                })
+                        .whenComplete(callbacks.failStop()::stageEnded);
         return result;
     }
 

@@ -6,8 +6,11 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.loop.FailStop;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.spi.RaftListener;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -47,6 +50,7 @@ public final class GroupLifecycle {
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private volatile boolean isStopped;
+    private boolean abortAnnounced;
 
     /**
      * Creates the lifecycle. {@code whenClosed} runs on the core loop once the group may be
@@ -166,6 +170,34 @@ public final class GroupLifecycle {
                         stopped.complete(null);
                     }
                 });
+    }
+
+    /** Halts the replica of a failed host without running its core. Thread-safe and idempotent. */
+    public void abort(Fault fault, NotDone cause) {
+        rejection = cause;
+        isStopped = true;
+        Replica open = replica; // may be stale, so announceAbort repeats this on the core loop
+        if (open != null) {
+            open.applier.abort();
+        }
+        view.halted(fault, view.roleView().term());
+    }
+
+    /** Notifies the listener of an {@link #abort}, after the core loop's last task. Thread-safe. */
+    public void announceAbort(Fault fault, RaftListener listener) {
+        Runnable announce =
+                () -> {
+                    view.halted(fault, view.roleView().term());
+                    if (replica != null) {
+                        replica.applier.abort();
+                        replica.publisher.updateLeadership(0);
+                    }
+                    if (!abortAnnounced) {
+                        listener.halted(group, fault);
+                        abortAnnounced = true;
+                    }
+                };
+        FailStop.unguarded(host.loop()).execute(() -> JvmErrors.retry(announce));
     }
 
     private NotDone closedHere() {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.EventLoop;
 import org.jspecify.annotations.Nullable;
@@ -130,6 +131,7 @@ public final class GroupTurn {
             try {
                 queued.perform();
             } catch (Throwable e) {
+                JvmErrors.rethrow(e);
                 log.bug(LOG, "A task of group {} failed; this is a bug", e);
             }
         }
@@ -138,6 +140,7 @@ public final class GroupTurn {
             try {
                 open.drain();
             } catch (Throwable e) { // the other groups must still be drained
+                JvmErrors.rethrow(e);
                 log.bug(LOG, "Running the effects of group {} failed; this is a bug", e);
             }
             host.memory().used(open.entryMemory());

@@ -68,6 +68,7 @@ public final class OperatorHandle {
     public CompletableFuture<NodeId> transferIfEligible(NodeId peer) {
         long untilNanos = group.deadlineNanos();
         return submit(
+                newCall(),
                 true,
                 (open, waiter) -> {
                     if (open.requests.substitutes().contains(peer)) {
@@ -135,7 +136,10 @@ public final class OperatorHandle {
 
     private <T> CompletableFuture<T> submit(
             boolean hasDeadline, BiConsumer<Replica, Waiter<T>> request) {
-        return submit(newCall(), hasDeadline, request);
+        return submit(
+                PendingCall.readOnly(group, PendingCall.Route.CORE_COMPLETION),
+                hasDeadline,
+                request);
     }
 
     private <T> CompletableFuture<T> submit(

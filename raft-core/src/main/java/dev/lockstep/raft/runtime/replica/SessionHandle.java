@@ -9,8 +9,11 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.runtime.loop.FailStop;
+import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -53,8 +56,9 @@ public final class SessionHandle {
         CompletableFuture<S> opened = request.future().newIncompleteFuture();
         // Nonces must differ between clients, as request IDs do.
         long nonce = group.nextId();
-        whenEnded(
-                request,
+        DerivedCall.whenComplete(
+                request.future(),
+                opened,
                 (index, cause) -> {
                     if (cause != null) {
                         opened.completeExceptionally(cause);
@@ -80,6 +84,10 @@ public final class SessionHandle {
     private static void whenEnded(
             ClientFuture<Payload> request, BiConsumer<Payload, @Nullable Throwable> then) {
         CompletableFuture<Payload> unused = request.future().whenComplete(then);
+    }
+
+    public FailStop failStop() {
+        return group.callbacks().failStop();
     }
 
     public SessionId id() {
@@ -111,6 +119,10 @@ public final class SessionHandle {
     private @Nullable NotDone refusal() {
         if (rejection != null) {
             return rejection;
+        }
+        HostFailure failure = failStop().failure();
+        if (failure != null) {
+            return failure.notDone();
         }
         int limit = group.options().maxSessionAnswers();
         if (!unanswered.isEmpty() && lastSequence + 1 - unanswered.first() >= limit) {

@@ -2,6 +2,8 @@ package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.Clock;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -23,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class GuardedFuture<T> extends CompletableFuture<T> {
     private static final long RECHECK_NANOS = 2_000_000;
+
+    private static final VarHandle SOURCE =
+            PendingCall.field(MethodHandles.lookup(), "source", Source.class);
 
     private volatile @Nullable Source source;
 
@@ -49,7 +54,7 @@ final class GuardedFuture<T> extends CompletableFuture<T> {
     }
 
     GuardedFuture(@Nullable Source source) {
-        this.source = source;
+        SOURCE.setRelease(this, source);
     }
 
     @Override
@@ -146,7 +151,7 @@ final class GuardedFuture<T> extends CompletableFuture<T> {
         return deadlock;
     }
 
-    private @Nullable PendingCall<?> call() {
+    @Nullable PendingCall<?> call() {
         Source next = source;
         while (next instanceof Relay relay) {
             next = relay.current;

@@ -5,8 +5,14 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.loop.FailStop;
+import dev.lockstep.raft.runtime.loop.HostFailure;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.OpenCalls;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,8 +25,13 @@ import org.slf4j.LoggerFactory;
  * this replica appends it, and on the completion loop if it is forwarded or fails. The runtime
  * therefore reports each {@link Route} as the call takes it. Thread-safe.
  */
-public final class PendingCall<T> implements GuardedFuture.Source {
+public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Call {
     private static final Logger LOG = LoggerFactory.getLogger(PendingCall.class);
+
+    // Release writes avoid a fence per step of every call. Readers poll, so they need no more.
+    private static final VarHandle ROUTE = field(MethodHandles.lookup(), "route", Route.class);
+    private static final VarHandle DELIVERY =
+            field(MethodHandles.lookup(), "delivery", Runnable.class);
 
     /** The threads that must still run for the call to succeed. */
     public enum Route {
@@ -62,8 +73,13 @@ public final class PendingCall<T> implements GuardedFuture.Source {
     private final Callbacks callbacks;
     private final @Nullable CoreScheduler core;
     private final @Nullable Group group;
+    private final boolean readOnly;
+
+    @SuppressWarnings("NullAway.Init") // set through ROUTE
     private volatile Route route;
-    private volatile boolean needsQuorum;
+
+    /** Set before the future is returned to the caller. */
+    private boolean needsQuorum;
 
     /** Overrides the route: a proposal that has timed out may still advance in the log. */
     private volatile boolean queuedOnCompletionLoop;
@@ -73,20 +89,69 @@ public final class PendingCall<T> implements GuardedFuture.Source {
 
     /** Creates a call to a group. */
     public PendingCall(Group group, Route route) {
-        this.callbacks = group.callbacks();
-        this.core = group.coreLoop();
-        this.group = group;
-        this.route = route;
+        this(group.callbacks(), group.coreLoop(), group, route, false);
     }
 
     /**
      * Creates a call to the host, which needs the completion loop and the given core loop, if any.
      */
     public PendingCall(Callbacks callbacks, @Nullable CoreScheduler core) {
+        this(callbacks, core, null, Route.CORE_COMPLETION, false);
+    }
+
+    private PendingCall(
+            Callbacks callbacks,
+            @Nullable CoreScheduler core,
+            @Nullable Group group,
+            Route route,
+            boolean readOnly) {
         this.callbacks = callbacks;
         this.core = core;
-        this.group = null;
-        this.route = Route.CORE_COMPLETION;
+        this.group = group;
+        this.readOnly = readOnly;
+        ROUTE.setRelease(this, route);
+        callbacks.failStop().calls().add(this);
+    }
+
+    /** Creates a call that has no effect, and so fails as not done if the host fails. */
+    public static <T> PendingCall<T> readOnly(Group group, Route route) {
+        return new PendingCall<>(group.callbacks(), group.coreLoop(), group, route, true);
+    }
+
+    static VarHandle field(MethodHandles.Lookup owner, String name, Class<?> type) {
+        try {
+            return owner.findVarHandle(owner.lookupClass(), name, type);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    FailStop failStop() {
+        return callbacks.failStop();
+    }
+
+    @Override
+    public boolean isFinished() {
+        return isFinished(future);
+    }
+
+    /** An error during completion can leave dependents waiting. Completing again runs them. */
+    static boolean isFinished(CompletableFuture<?> future) {
+        return future.isDone() && future.getNumberOfDependents() == 0;
+    }
+
+    @Override
+    public void abort(HostFailure failure) {
+        abort(future, failure);
+    }
+
+    void abort(CompletableFuture<?> target, HostFailure failure) {
+        Runnable failing = () -> fail(target, failure);
+        callbacks.fromLoop(() -> JvmErrors.retry(failing));
+    }
+
+    private void fail(CompletableFuture<?> target, HostFailure failure) {
+        target.completeExceptionally(readOnly ? failure.notDone() : failure.unknown());
     }
 
     public CompletableFuture<T> future() {
@@ -94,7 +159,7 @@ public final class PendingCall<T> implements GuardedFuture.Source {
     }
 
     public void routed(Route next) {
-        route = next;
+        ROUTE.setRelease(this, next);
     }
 
     /** Records that the call cannot succeed without a response from a majority. */
@@ -111,7 +176,7 @@ public final class PendingCall<T> implements GuardedFuture.Source {
     /** Delivers the result from the apply thread or the completion loop. */
     void deliverFromLoop(Runnable completion) {
         if (delivery == null) {
-            delivery = completion;
+            DELIVERY.setRelease(this, completion);
         }
         callbacks.fromLoop(completion);
     }
@@ -122,17 +187,23 @@ public final class PendingCall<T> implements GuardedFuture.Source {
                 || callbacks.inApplicationExecutor()
                 || inCoreLoop()
                 || inApplyQueue()
-                || inTransportLoop();
+                || inTransportLoop()
+                || failStop().calls().isAbortingOnCurrentThread();
     }
 
     /**
      * Completes the future here if its result is queued on the executor that runs the caller. That
-     * executor may have no other free thread, and offers no way to find out.
+     * executor may have no other free thread, and offers no way to find out. The same applies while
+     * the calls of a failed host are aborted.
      */
     void helpDeliver() {
         Runnable queued = delivery;
         if (queued != null && callbacks.inApplicationExecutor()) {
             queued.run();
+        }
+        HostFailure failure = failStop().failure();
+        if (failure != null) {
+            fail(future, failure);
         }
     }
 

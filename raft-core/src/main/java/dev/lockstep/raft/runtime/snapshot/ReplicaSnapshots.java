@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.CapturedState;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.EventLoop;
@@ -177,6 +178,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             applier.syncDurableState();
             return true;
         } catch (Throwable e) {
+            JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine failed to sync its store", group, e);
             replica.post(() -> replica.fail(ApplyFaults.notSynced(group, meta.position(), e)));
             return false;

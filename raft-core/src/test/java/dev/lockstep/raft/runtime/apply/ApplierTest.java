@@ -45,7 +45,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -133,12 +132,12 @@ class ApplierTest {
         return proposal(id, () -> {});
     }
 
-    /** One whose answer there is no memory for; its number is 0. */
+    /** Returns proposal 0, whose completion throws. */
     private Proposal untellable() {
         return proposal(
                 0,
                 () -> {
-                    throw new InternalError("no memory for the answer");
+                    throw new IllegalStateException("the completion failed");
                 });
     }
 
@@ -358,7 +357,7 @@ class ApplierTest {
         assertThat(applied).isEmpty();
         assertThat(ends).containsExactly("0 unknown", "8 unknown", "9 unknown");
         assertThat(faults).hasSize(1);
-        assertThat(faults.get(0).message()).contains("no memory for the answer");
+        assertThat(faults.get(0).message()).contains("the completion failed");
     }
 
     /** As when the host's loop has lost one for want of memory. */
@@ -372,25 +371,22 @@ class ApplierTest {
         assertThat(faults.get(0).message()).contains("received entry 3, but expected entry 2");
     }
 
-    /** There may be no memory for that either. */
     @Test
-    void aStopThatCannotBeReportedIsReportedLater() {
-        AtomicInteger tries = new AtomicInteger();
-        Applier poor =
-                applier(
-                        fault -> {
-                            if (tries.getAndIncrement() == 0) {
-                                throw new InternalError("no memory for the fault");
-                            }
-                            faults.add(fault);
-                        });
+    void jvmErrorStopsApplyingAndReachesTheLoop() {
+        Error error = new StackOverflowError();
         for (int i = 1; i <= 3; i++) {
-            poor.apply(List.of(entry(i, EntryKind.COMMAND, "a")), new Proposal[] {untellable()});
+            Proposal failing =
+                    proposal(
+                            i,
+                            () -> {
+                                throw error;
+                            });
+            applier.apply(List.of(entry(i, EntryKind.COMMAND, "a")), new Proposal[] {failing});
         }
-        assertThatThrownBy(loop::runAll).hasMessage("no memory for the fault");
+        assertThatThrownBy(loop::runAll).isSameAs(error);
         loop.runAll();
         assertThat(commands).hasSize(1);
-        assertThat(faults).hasSize(1);
+        assertThat(faults).isEmpty();
     }
 
     @Test

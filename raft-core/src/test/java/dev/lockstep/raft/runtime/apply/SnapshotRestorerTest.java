@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.applied.AppliedState;
 import dev.lockstep.raft.model.Fault;
@@ -90,11 +91,12 @@ class SnapshotRestorerTest {
                         throw new OutOfMemoryError("Java heap space");
                     }
                 };
-        Fault fault =
-                new SnapshotRestorer(GROUP, new Machine(false), null, new AppliedState())
-                        .restore(store, META);
-        assertThat(fault).isNotNull();
-        assertThat(fault.message()).contains("Java heap space", "-Xmx").doesNotContain("disk");
+        assertThatThrownBy(
+                        () ->
+                                new SnapshotRestorer(
+                                                GROUP, new Machine(false), null, new AppliedState())
+                                        .restore(store, META))
+                .isInstanceOf(OutOfMemoryError.class);
         assertThat(store.setAside).isFalse();
     }
 

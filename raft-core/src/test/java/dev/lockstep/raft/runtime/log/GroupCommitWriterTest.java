@@ -218,9 +218,14 @@ class GroupCommitWriterTest {
 
     @Test
     void lackOfMemoryIsNotBlamedOnTheDisk() {
-        Fault fault = GroupCommitWriter.faultOf(new OutOfMemoryError("Java heap space"));
-        assertThat(fault.code()).isEqualTo(Fault.Code.STORAGE_FAILED);
-        assertThat(fault.message()).contains("Java heap space", "-Xmx").doesNotContain("disk");
+        Error error = new OutOfMemoryError("Java heap space");
+        failSync = new IOException(error);
+        add("a");
+        writer.flush();
+
+        assertThatThrownBy(logLoop::runAll).isSameAs(error);
+        assertThat(writer.failure()).isNull();
+        assertThat(told).isEmpty();
     }
 
     @Test
@@ -368,8 +373,7 @@ class GroupCommitWriterTest {
                         new IOException("Input/output error"),
                         new UncheckedIOException(new IOException("unmapped")),
                         new IllegalStateException("closed"),
-                        new LinkageError("no class for the page"),
-                        new InternalError("a fault occurred in an unsafe memory access"))
+                        new AssertionError("an invariant of the store"))
                 .flatMap(
                         failure ->
                                 Stream.of(

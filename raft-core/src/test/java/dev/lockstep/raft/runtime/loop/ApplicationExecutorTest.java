@@ -33,7 +33,8 @@ class ApplicationExecutorTest {
                         begun.add(new ManualLoop());
                         return begun.get(0);
                     },
-                    new SuppliedClock(() -> nowNanos));
+                    new SuppliedClock(() -> nowNanos),
+                    new FailStop());
 
     @AfterEach
     void stop() {

@@ -108,12 +108,12 @@ final class DirectorySync implements Closeable {
                         directory.force();
                         ended.complete(null);
                     } catch (Throwable e) {
-                        ended.completeExceptionally(e);
+                        IoExecutors.fail(ended, e);
                     }
                 };
         if (!IoExecutors.THREADS.writing().test(forcing)) {
             forcing.run(); // no thread could be started
         }
-        return ended.handle((done, why) -> why).join();
+        return IoExecutors.failureOf(ended);
     }
 }

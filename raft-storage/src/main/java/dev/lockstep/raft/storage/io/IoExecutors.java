@@ -1,8 +1,11 @@
 package dev.lockstep.raft.storage.io;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The executors for I/O that does not have to run on the log writer thread.
@@ -23,6 +26,34 @@ public record IoExecutors(Executor preparing, Predicate<Runnable> writing, int m
     /** Returns executors that write batches on the calling thread, in a deterministic order. */
     public static IoExecutors none(Executor preparing) {
         return new IoExecutors(preparing, work -> false, 0);
+    }
+
+    /**
+     * Fails the future of a background task. That allocates, so this method waits while the heap is
+     * full: otherwise the thread that awaits the future would block forever.
+     */
+    public static void fail(CompletableFuture<?> future, Throwable cause) {
+        while (true) {
+            try {
+                future.completeExceptionally(cause);
+                return;
+            } catch (OutOfMemoryError e) {
+                // Retry at once: each attempt already waits for a full garbage collection.
+            }
+        }
+    }
+
+    /**
+     * Waits for a background task and returns its failure, or null. Adds no dependent stage, which
+     * a full heap could leave incomplete.
+     */
+    public static @Nullable Throwable failureOf(CompletableFuture<?> future) {
+        try {
+            Object unused = future.join();
+            return null;
+        } catch (CompletionException e) {
+            return e.getCause();
+        }
     }
 
     private static void startThread(Runnable work) {

@@ -97,19 +97,31 @@ public final class PeerBootStore implements PeerBoots, Closeable {
         try {
             executor.execute(this::write);
         } catch (RuntimeException | Error e) { // nothing was written; the next request retries
+            List<Request> left = end();
             Fault fault = failed(e);
-            end().forEach(request -> request.complete(fault));
+            left.forEach(request -> request.complete(fault));
         }
     }
 
     private void write() {
-        List<Request> requests;
+        List<Request> left;
+        try {
+            left = writeWaiting();
+        } catch (RuntimeException | Error e) {
+            markIdle(); // unanswered handshakes time out, and their next attempt starts a write
+            throw e;
+        }
+        left.forEach(request -> request.complete(closed()));
+    }
+
+    /** Returns the requests that remain because the host is stopping. */
+    private List<Request> writeWaiting() {
         while (true) {
             PeerTable next;
+            List<Request> requests;
             synchronized (this) {
                 if (waiting.isEmpty() || ended != null) {
-                    requests = end();
-                    break;
+                    return end();
                 }
                 next = seen;
                 requests = waiting;
@@ -121,7 +133,6 @@ public final class PeerBootStore implements PeerBoots, Closeable {
                 request.complete(fault != null ? fault : next.conflictOf(request.peer()));
             }
         }
-        requests.forEach(request -> request.complete(closed()));
     }
 
     /** Writes the table and returns null once it is durable, or the fault. */
@@ -141,10 +152,14 @@ public final class PeerBootStore implements PeerBoots, Closeable {
         }
     }
 
-    /** Marks the writer as idle and returns the requests that it did not handle. */
-    private synchronized List<Request> end() {
+    private synchronized void markIdle() {
         writing = false;
         written.complete(null);
+    }
+
+    /** Marks the writer as idle and returns the requests that it did not handle. */
+    private synchronized List<Request> end() {
+        markIdle();
         List<Request> left = waiting;
         waiting = new ArrayList<>();
         return left;

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.segment;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -96,7 +97,7 @@ public final class SegmentPreallocator implements Closeable {
                                 making.complete(
                                         factory.create(sequence, generation, blocks, spare));
                             } catch (Throwable e) {
-                                making.completeExceptionally(e);
+                                IoExecutors.fail(making, e);
                             }
                         });
             } catch (RuntimeException | Error e) { // no thread could be started
@@ -104,7 +105,7 @@ public final class SegmentPreallocator implements Closeable {
                     spares.giveBack(spare);
                     nextSpare = null;
                 }
-                making.completeExceptionally(e);
+                IoExecutors.fail(making, e);
             }
         }
     }
@@ -180,7 +181,7 @@ public final class SegmentPreallocator implements Closeable {
                 largerBlocks = 0;
             }
         } else if (next.isDone()) {
-            if (nextSpare != null && failureOf(next) instanceof DiskFullException) {
+            if (nextSpare != null && IoExecutors.failureOf(next) instanceof DiskFullException) {
                 spares.giveBack(nextSpare);
             }
             next = null;
@@ -191,14 +192,9 @@ public final class SegmentPreallocator implements Closeable {
     private void noteFailure() {
         if (next != null
                 && next.isCompletedExceptionally()
-                && failureOf(next) instanceof DiskFullException diskFull) {
+                && IoExecutors.failureOf(next) instanceof DiskFullException diskFull) {
             full = diskFull;
         }
-    }
-
-    /** Waits for the preallocation and returns its failure, or null. */
-    private static @Nullable Throwable failureOf(CompletableFuture<Segment> making) {
-        return making.handle((made, failure) -> failure).join();
     }
 
     /** Waits for a running preallocation, so that the directory can be unlocked. */
@@ -207,7 +203,7 @@ public final class SegmentPreallocator implements Closeable {
         CompletableFuture<Segment> last = next;
         next = null;
         // A failure is harmless: the segment was never used, and the next open removes its remains.
-        if (last != null && failureOf(last) == null) {
+        if (last != null && IoExecutors.failureOf(last) == null) {
             last.join().file().close();
         }
     }
@@ -216,7 +212,7 @@ public final class SegmentPreallocator implements Closeable {
         if (next == null) {
             return null;
         }
-        Throwable failure = failureOf(next);
+        Throwable failure = IoExecutors.failureOf(next);
         if (failure == null) {
             return next.join();
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -66,7 +67,7 @@ final class BatchWriteTask implements Runnable {
             batch.write();
             return ended.complete(null);
         } catch (Throwable e) {
-            ended.completeExceptionally(e);
+            IoExecutors.fail(ended, e);
             return false;
         }
     }
@@ -99,7 +100,7 @@ final class BatchWriteTask implements Runnable {
     /** Prevents the write from starting, or waits for it to end. */
     void cancel() {
         if (!begun.compareAndSet(false, true)) {
-            Void unused = ended.exceptionally(e -> null).join();
+            Throwable unused = IoExecutors.failureOf(ended);
         }
     }
 }

@@ -113,6 +113,11 @@ final class SeverableTransport implements Transport {
         }
 
         @Override
+        public void failed(Throwable cause) {
+            host.failed(cause);
+        }
+
+        @Override
         public void connected(NodeId peer) {
             if (!severed) {
                 connected.add(peer);

@@ -100,6 +100,20 @@ final class ConnectionContext {
         }
     }
 
+    /**
+     * Wraps a task so that a JVM error in it stops the host. Netty would hide the error, and a link
+     * that has lost a step would never reconnect.
+     */
+    Runnable guarded(Runnable task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (VirtualMachineError | LinkageError e) {
+                receiver.failed(e);
+            }
+        };
+    }
+
     /** Runs the task on the event loop, inline if possible. Drops it if the loop has stopped. */
     void onLoop(Runnable task) {
         if (loop.inEventLoop()) {
@@ -107,7 +121,7 @@ final class ConnectionContext {
             return;
         }
         try {
-            loop.execute(task);
+            loop.execute(guarded(task));
         } catch (RejectedExecutionException e) {
             TransportLog.LOG.trace(
                     "{}: dropped a task because the transport is closed", self.node(), e);

@@ -221,10 +221,21 @@ abstract class PeerConnection extends FrameReader {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable thrown) {
+        try {
+            closeAfter(ctx, thrown);
+        } catch (VirtualMachineError | LinkageError e) {
+            host.receiver.failed(e); // the connection may still be open, in the middle of a frame
+        }
+    }
+
+    private void closeAfter(ChannelHandlerContext ctx, Throwable thrown) {
         Throwable cause =
                 thrown instanceof DecoderException && thrown.getCause() != null
                         ? thrown.getCause()
                         : thrown;
+        if (cause instanceof LinkageError) {
+            host.receiver.failed(cause); // a new connection would fail in the same way
+        }
         if (cause instanceof SSLException) {
             tlsFailed(ctx, cause);
             return;
@@ -247,7 +258,7 @@ abstract class PeerConnection extends FrameReader {
 
     @SuppressWarnings("FutureReturnValueIgnored") // a failure affects only this connection
     final void schedule(long delayNanos, Runnable task) {
-        host.loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        host.loop.schedule(host.guarded(task), delayNanos, TimeUnit.NANOSECONDS);
     }
 
     /** Writes asynchronously. A failure shows up as a closed connection. */

@@ -133,7 +133,7 @@ final class PeerLink implements OutboundConnection.Listener {
         PeerAddressCandidates.Search search = candidates.next();
         try {
             boolean hasOwnAddress = host.address != null;
-            lookups.execute(() -> lookUp(search, hasOwnAddress));
+            lookups.execute(host.guarded(() -> lookUp(search, hasOwnAddress)));
         } catch (RejectedExecutionException e) {
             onLookupFailed("no thread is available for the address lookup: " + e.getMessage());
             return;
@@ -143,7 +143,7 @@ final class PeerLink implements OutboundConnection.Listener {
             long timeoutNanos = host.options.connectTimeout().toNanos();
             lookupTimeout =
                     host.loop.schedule(
-                            () -> onLookupFailed(LOOKUP_PENDING),
+                            host.guarded(() -> onLookupFailed(LOOKUP_PENDING)),
                             timeoutNanos,
                             TimeUnit.NANOSECONDS);
         }
@@ -154,10 +154,11 @@ final class PeerLink implements OutboundConnection.Listener {
         Runnable next = find(search);
         try {
             host.loop.execute(
-                    () -> {
-                        host.address = own == null ? host.address : own;
-                        lookedUp(next);
-                    });
+                    host.guarded(
+                            () -> {
+                                host.address = own == null ? host.address : own;
+                                lookedUp(next);
+                            }));
         } catch (RejectedExecutionException e) {
             LOG.trace("{}: closed during the address lookup of {}", host.self.node(), peer);
         }
@@ -248,14 +249,24 @@ final class PeerLink implements OutboundConnection.Listener {
                         .connect(where);
         // A channel whose socket could not be created cannot be closed.
         channel = connecting.cause() == null ? connecting.channel() : null;
-        connecting.addListener(
-                done -> {
-                    if (done.isSuccess()) {
-                        connecting.channel().closeFuture().addListener(closed -> lost(connection));
-                    } else { // without a socket, Netty calls this on its global executor
-                        host.onLoop(() -> failed(String.valueOf(done.cause().getMessage())));
-                    }
-                });
+        Runnable whenClosed = host.guarded(() -> lost(connection));
+        Runnable whenDone =
+                host.guarded(
+                        () -> {
+                            if (connecting.isSuccess()) {
+                                connecting
+                                        .channel()
+                                        .closeFuture()
+                                        .addListener(closed -> whenClosed.run());
+                            } else { // without a socket, Netty calls this on its global executor
+                                host.onLoop(
+                                        () ->
+                                                failed(
+                                                        String.valueOf(
+                                                                connecting.cause().getMessage())));
+                            }
+                        });
+        connecting.addListener(done -> whenDone.run());
     }
 
     @Override
@@ -275,7 +286,7 @@ final class PeerLink implements OutboundConnection.Listener {
         long everyNanos = host.options.keepaliveInterval().toNanos();
         keepaliveTicks =
                 host.loop.scheduleWithFixedDelay(
-                        () -> tick(watch, established),
+                        host.guarded(() -> tick(watch, established)),
                         everyNanos,
                         everyNanos,
                         TimeUnit.NANOSECONDS);
@@ -391,7 +402,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private void dialLater() {
         long waitNanos = backoffNanos - ThreadLocalRandom.current().nextLong(backoffNanos / 2 + 1);
         backoffNanos = Math.min(backoffNanos * 2, host.options.maxBackoff().toNanos());
-        redial = host.loop.schedule(this::dial, waitNanos, TimeUnit.NANOSECONDS);
+        redial = host.loop.schedule(host.guarded(this::dial), waitNanos, TimeUnit.NANOSECONDS);
     }
 
     private boolean isClosed() {

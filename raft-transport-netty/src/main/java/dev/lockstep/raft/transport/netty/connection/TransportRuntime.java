@@ -12,6 +12,7 @@ import dev.lockstep.raft.transport.netty.address.ExplainingResolver;
 import dev.lockstep.raft.transport.netty.address.ListenAddress;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
+import dev.lockstep.raft.transport.netty.platform.LoopThread;
 import dev.lockstep.raft.transport.netty.platform.NettyEventLoop;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
@@ -26,7 +27,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.NetUtil;
-import io.netty.util.concurrent.FastThreadLocalThread;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -37,7 +37,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -54,6 +53,7 @@ public final class TransportRuntime {
 
     private final ConnectionContext host;
     private final EventLoopGroup group;
+    private final LoopThread thread;
     private final NettyEventLoop coreLoop;
     private final ThreadPoolExecutor lookups;
     private final ThreadPoolExecutor tlsWork;
@@ -97,11 +97,10 @@ public final class TransportRuntime {
                             + self);
         }
         Bootstrap dialler = dialler(options); // may fail to link, so before anything needs closing
-        ThreadFactory threads =
-                task -> new FastThreadLocalThread(task, "lockstep-net-" + identity.node());
-        group = SocketBackend.newLoop(threads);
+        thread = new LoopThread("lockstep-net-" + identity.node(), receiver::failed);
+        group = SocketBackend.newLoop(thread, receiver::failed);
         io.netty.channel.EventLoop loop = group.next();
-        coreLoop = new NettyEventLoop(loop);
+        coreLoop = new NettyEventLoop(loop, thread);
         Set<NodeId> known = new TreeSet<>(peers.nodes());
         // A single separate thread, so that a flood of handshakes does not delay the event loop.
         tlsWork = threads(1, new LinkedBlockingQueue<>(), "lockstep-tls-" + identity.node());
@@ -213,7 +212,10 @@ public final class TransportRuntime {
     private void scheduleReloads(TlsManager tls) {
         long everyNanos = tls.reloadInterval().toNanos();
         host.loop.scheduleWithFixedDelay(
-                () -> submitReload(tls), everyNanos, everyNanos, TimeUnit.NANOSECONDS);
+                host.guarded(() -> submitReload(tls)),
+                everyNanos,
+                everyNanos,
+                TimeUnit.NANOSECONDS);
     }
 
     private void submitReload(TlsManager tls) {
@@ -231,7 +233,13 @@ public final class TransportRuntime {
 
     public boolean send(NodeId to, Envelope envelope) {
         PeerLink link = links.to(to);
-        boolean queued = link != null && link.send(envelope);
+        boolean queued;
+        try {
+            queued = link != null && link.send(envelope);
+        } catch (VirtualMachineError | LinkageError e) {
+            host.receiver.failed(e); // part of a frame may be queued
+            throw e;
+        }
         (queued ? host.counters.framesSent : host.counters.sendsRefused).increment();
         return queued;
     }
@@ -241,20 +249,22 @@ public final class TransportRuntime {
             links.flush();
         } else if (flushScheduled.compareAndSet(false, true)) {
             coreLoop.execute(
-                    () -> {
-                        flushScheduled.set(false);
-                        links.flush();
-                    });
+                    host.guarded(
+                            () -> {
+                                flushScheduled.set(false);
+                                links.flush();
+                            }));
         }
     }
 
     public void close() {
+        thread.expectEnd();
         if (coreLoop.inLoop()) {
             closeConnections();
         } else if (!group.isShuttingDown()) {
             // Wait for this: otherwise the shutdown would close the channels first, and the
             // receiver would be notified of lost connections.
-            host.loop.submit(this::closeConnections).awaitUninterruptibly();
+            thread.await(host.loop.submit(this::closeConnections));
         }
         lookups.shutdownNow();
         tlsWork.shutdownNow();
@@ -263,7 +273,20 @@ public final class TransportRuntime {
         Future<?> ended =
                 group.shutdownGracefully(quietMillis, SHUTDOWN_MILLIS, TimeUnit.MILLISECONDS);
         if (!coreLoop.inLoop()) {
-            ended.awaitUninterruptibly();
+            thread.await(ended);
+            closeAbandonedSockets();
+        }
+    }
+
+    /** Frees the port and the inbound connections if an error kept the loop from closing them. */
+    private void closeAbandonedSockets() {
+        accepted.forEach(TransportRuntime::closeForcibly);
+        closeForcibly(listening);
+    }
+
+    private static void closeForcibly(@Nullable Channel channel) {
+        if (channel != null && channel.isOpen()) {
+            channel.unsafe().closeForcibly();
         }
     }
 

@@ -9,6 +9,8 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 
 /**
  * The event loop on Netty 4.2; never loaded on 4.1. Under a continuous stream of tasks it polls its
@@ -16,9 +18,14 @@ import java.util.concurrent.ThreadFactory;
  */
 final class Netty42EventLoopGroup extends MultiThreadIoEventLoopGroup {
     private static final long TASKS_MILLIS = 100;
+    private static final long RESTART_PAUSE_NANOS = 100_000_000;
 
-    Netty42EventLoopGroup(ThreadFactory threads, boolean epoll) {
+    private final Consumer<Throwable> onFailure;
+
+    Netty42EventLoopGroup(ThreadFactory threads, boolean epoll, Consumer<Throwable> onFailure) {
         super(1, threads, epoll ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        this.onFailure = onFailure;
+        LockSupport.parkNanos(0); // resolves the class, which a full heap would prevent
     }
 
     @Override
@@ -29,6 +36,20 @@ final class Netty42EventLoopGroup extends MultiThreadIoEventLoopGroup {
                 handlers,
                 Integer.MAX_VALUE,
                 RejectedExecutionHandlers.reject(),
-                TASKS_MILLIS);
+                TASKS_MILLIS) {
+            /** Survives an error, because only this thread can close the sockets. */
+            @Override
+            protected void run() {
+                do {
+                    try {
+                        super.run();
+                        return;
+                    } catch (Throwable e) {
+                        onFailure.accept(e);
+                        LockSupport.parkNanos(RESTART_PAUSE_NANOS);
+                    }
+                } while (!isShuttingDown());
+            }
+        };
     }
 }

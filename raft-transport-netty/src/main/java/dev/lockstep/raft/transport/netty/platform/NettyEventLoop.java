@@ -11,8 +11,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class NettyEventLoop implements EventLoop {
     private final io.netty.channel.EventLoop loop;
+    private final LoopThread thread;
 
-    public NettyEventLoop(io.netty.channel.EventLoop loop) {
+    public NettyEventLoop(io.netty.channel.EventLoop loop, LoopThread thread) {
+        this.thread = thread;
         this.loop = loop;
     }
 
@@ -28,7 +30,7 @@ public final class NettyEventLoop implements EventLoop {
     /** Runs a task on the calling thread, once the closed loop has finished its own tasks. */
     private void runAfterShutdown(Runnable task) {
         if (!loop.inEventLoop()) {
-            loop.terminationFuture().awaitUninterruptibly();
+            thread.await(loop.terminationFuture());
         }
         synchronized (this) {
             runLoggingFailure(task);

@@ -13,6 +13,7 @@ import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 
 /** Chooses epoll or NIO, and the event loop of Netty 4.1 or 4.2. */
 public final class SocketBackend {
@@ -25,10 +26,10 @@ public final class SocketBackend {
     }
 
     @SuppressWarnings("deprecation") // Netty 4.1 has no other event loop groups.
-    public static EventLoopGroup newLoop(ThreadFactory threads) {
+    public static EventLoopGroup newLoop(ThreadFactory threads, Consumer<Throwable> onFailure) {
         // Netty 4.2 changed this superclass.
         if (NioEventLoopGroup.class.getSuperclass() != MultithreadEventLoopGroup.class) {
-            return new Netty42EventLoopGroup(threads, EPOLL);
+            return new Netty42EventLoopGroup(threads, EPOLL, onFailure);
         }
         // These loops divide their time between tasks and sockets by default.
         if (EPOLL) {

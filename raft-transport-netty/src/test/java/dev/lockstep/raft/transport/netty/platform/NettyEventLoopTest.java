@@ -27,7 +27,7 @@ class NettyEventLoopTest {
     @Test
     void taskAfterShutdownWaitsForTheLoopToTerminate() throws InterruptedException {
         EndingLoop loop = new EndingLoop();
-        NettyEventLoop lent = new NettyEventLoop(loop);
+        NettyEventLoop lent = new NettyEventLoop(loop, new LoopThread("unused", cause -> {}));
         List<String> done = new CopyOnWriteArrayList<>();
         Thread late = new Thread(() -> lent.execute(() -> done.add("late")));
         lent.execute(
@@ -36,7 +36,7 @@ class NettyEventLoopTest {
                     late.start();
                     await().until(
                                     () ->
-                                            late.getState() == Thread.State.WAITING
+                                            late.getState() == Thread.State.TIMED_WAITING
                                                     || late.getState() == Thread.State.TERMINATED);
                     lent.execute(() -> done.add("in the loop"));
                     done.add("last");
