@@ -6,8 +6,8 @@ package dev.lockstep.raft.message;
  * @param term the leader's term
  * @param match the last index covered by the acknowledged message, even if the sender's log is
  *     longer
- * @param stalledMillis how long the sender's state machine has been stalled, or 0. The
- *     acknowledgement itself shows that its disk works
+ * @param stalledMillis how long the sender's state machine has been stalled or behind in applying,
+ *     or 0. The acknowledgement itself shows that its disk works
  */
 public record AppendAccepted(long term, long match, long stalledMillis) implements Message {
     public AppendAccepted {

@@ -7,7 +7,8 @@ package dev.lockstep.raft.message;
  * @param round the heartbeat's round; 0, which confirms nothing, if the heartbeat had a stale term
  * @param promiseNanos how long after receiving the heartbeat the sender will not vote, even for
  *     itself, except in a leadership transfer; 0 for no lease promise
- * @param stalledMillis how long the sender's disk or state machine has been stalled, or 0
+ * @param stalledMillis how long the sender's disk or state machine has been stalled or behind in
+ *     applying (at least an election timeout while it restores or catches up), or 0
  * @param priority the sender's election priority, from 0 to 100
  */
 public record HeartbeatReply(

@@ -17,7 +17,8 @@ package dev.lockstep.raft.model;
  * @param stage the replication mode
  * @param silentNanos the time since the peer's last message, or since this leader was elected if
  *     there has been none
- * @param stalledMillis how long the peer reports its disk or state machine to have been stalled
+ * @param stalledMillis how long the peer reports its disk or state machine to have been stalled or
+ *     behind in applying (at least an election timeout while it restores or catches up)
  */
 public record PeerProgress(
         ReplicaId replica,

@@ -196,11 +196,13 @@ public interface RaftGroup extends AutoCloseable {
      * transfer. If the target does not take over within an election timeout, this replica continues
      * as leader.
      *
-     * @param target the new leader, or {@code null} to choose the most up-to-date voter
+     * @param target the new leader, or {@code null} to choose the most up-to-date voter that can
+     *     serve
      * @return a future that completes with the new leader. It fails with {@link NotDone} if this
-     *     replica is not the leader, or if the target is not a recently active voter or does not
-     *     catch up in time. It fails with {@link OutcomeUnknown} if the target was asked to
-     *     campaign but was not seen to win in time
+     *     replica is not the leader or is being removed, or if the target is not a recently active
+     *     voter, cannot serve yet (for example, while it restores a snapshot) or does not catch up
+     *     in time. It fails with {@link OutcomeUnknown} if the target was asked to campaign but was
+     *     not seen to win in time
      */
     CompletableFuture<NodeId> transferLeadership(@Nullable NodeId target);
 
