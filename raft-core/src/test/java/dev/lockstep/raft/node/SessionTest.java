@@ -204,8 +204,8 @@ class SessionTest {
         cluster.stop(gone);
         RaftGroup group = cluster.on(cluster.leader());
         long before = group.status().lastIndex();
-        // An entry in each quarter of the timeout, the last of which ends the session.
-        await().atMost(Duration.ofSeconds(60)).until(() -> group.status().commit() >= before + 4);
+        // An entry in each fifth of the timeout, the last of which ends the session.
+        await().atMost(Duration.ofSeconds(60)).until(() -> group.status().commit() >= before + 5);
         SessionCommand again = new SessionCommand(session.id(), 1, 1, Payload.of(5));
         assertThat(failure(group.proposeOnce(again)))
                 .isInstanceOf(NotDone.class)
