@@ -65,7 +65,11 @@ final class Keys {
     static final List<Key<FileStorage>> STORAGE =
             List.of(
                     key("storage.segment-bytes", (b, v) -> b.withSegmentBytes(intBytes(v))),
-                    key("storage.log-bytes", (b, v) -> b.withLogBytes(longBytes(v))),
+                    key(
+                            "storage.log-bytes",
+                            (b, v) ->
+                                    b.withLogBytes(
+                                            isAuto(v) ? FileStorage.AUTO_LOG_BYTES : longBytes(v))),
                     key(
                             "storage.snapshot-bytes-per-second",
                             (b, v) -> b.withSnapshotBytesPerSecond(longBytes(v))));

@@ -206,9 +206,9 @@ public interface LogStore extends AutoCloseable {
     }
 
     /**
-     * Returns whether the log is full and another {@link #sync} would reclaim more space. The host
-     * then syncs soon even without appends, which a full log would otherwise wait for in vain.
-     * Called on the log thread. The default returns {@code false}.
+     * Returns whether another {@link #sync} is needed to reclaim more space. The host then syncs
+     * soon even without appends, which a full log would otherwise wait for in vain. Called on the
+     * log thread. The default returns {@code false}.
      */
     default boolean isFreeing() {
         return false;

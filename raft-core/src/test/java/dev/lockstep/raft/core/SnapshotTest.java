@@ -381,7 +381,9 @@ class SnapshotTest {
         assertThat(baseAfterMore(leader, 3)).isEqualTo(at(5, 5));
         assertThat(baseAfterMore(leader, 3)).isEqualTo(at(5, 5));
         leader.receive(3, new AppendAccepted(5, 5));
-        assertThat(baseAfterMore(leader, 1)).as("it has what it fetched").isEqualTo(at(5, 12));
+        assertThat(baseAfterMore(leader, 1)).as("it has yet to replay").isEqualTo(at(5, 5));
+        leader.receive(3, new AppendAccepted(5, 12));
+        assertThat(leader.core.firstIndex()).as("it has caught up").isEqualTo(13);
     }
 
     @Test

@@ -485,6 +485,7 @@ class SnapshotTransferTest {
         leader.receive(3, new FetchSnapshot(5, null, 0));
         takeAnother(leader);
         assertThat(dropped(leader)).isEmpty();
+        leader.receive(3, new AppendAccepted(5, 5));
         beats(leader, 101, 2, 3);
         takeAnother(leader);
         assertThat(dropped(leader)).containsExactly(at(5, 5), at(5, 6));

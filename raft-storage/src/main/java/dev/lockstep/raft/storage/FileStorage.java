@@ -30,6 +30,9 @@ import java.util.random.RandomGenerator;
  * <p>Instances are immutable; each {@code with} method returns a copy.
  */
 public final class FileStorage implements Storage {
+    /** The value for {@link #withLogBytes} that scales the limit with the snapshots. */
+    public static final long AUTO_LOG_BYTES = Long.MIN_VALUE;
+
     private static final int MIN_SEGMENT_BYTES = 8 << 10;
     private static final int MAX_SEGMENT_BYTES = 1 << 30;
     private static final int SEGMENT_BYTES_STEP = 4 << 10;
@@ -76,7 +79,7 @@ public final class FileStorage implements Storage {
                 new SecureRandom(),
                 IoExecutors.THREADS,
                 SEGMENT_BYTES,
-                LogSizeLimit.DEFAULT_BYTES,
+                AUTO_LOG_BYTES,
                 0);
     }
 
@@ -93,12 +96,7 @@ public final class FileStorage implements Storage {
 
     static FileStorage on(Disk disk, RandomGenerator random, Executor preparing) {
         return new FileStorage(
-                () -> disk,
-                random,
-                IoExecutors.none(preparing),
-                SEGMENT_BYTES,
-                LogSizeLimit.DEFAULT_BYTES,
-                0);
+                () -> disk, random, IoExecutors.none(preparing), SEGMENT_BYTES, AUTO_LOG_BYTES, 0);
     }
 
     /**
@@ -127,7 +125,8 @@ public final class FileStorage implements Storage {
 
     /**
      * Returns a copy with the given approximate limit for the total size of all segments. The
-     * default is 4 GiB.
+     * default, {@link #AUTO_LOG_BYTES}, is 4 GiB plus twelve times the size of each group's
+     * snapshot, and also requests snapshots when the disk is low on space.
      *
      * <p>Entries that pin old segments are copied forward, more aggressively once half of the limit
      * is used. At three quarters, groups are asked to take snapshots. At the limit, {@link
@@ -187,7 +186,10 @@ public final class FileStorage implements Storage {
 
     private LogStore openInThisThread(ClusterId cluster, NodeId node, boolean cut)
             throws IOException {
-        LogSizeLimit bound = new LogSizeLimit(logBytes, segmentBytes);
+        LogSizeLimit bound =
+                logBytes == AUTO_LOG_BYTES
+                        ? new LogSizeLimit(LogSizeLimit.DEFAULT_BYTES, segmentBytes, true)
+                        : new LogSizeLimit(logBytes, segmentBytes);
         Disk disk = opener.open();
         Disk limited =
                 snapshotBytesPerSecond == 0

@@ -44,7 +44,7 @@ record HostFlag(String name, String key, String label, String description) {
                             "--snapshot-bytes",
                             "snapshot-bytes",
                             "SIZE",
-                            "Log bytes applied between snapshots (64MiB)."),
+                            "Log bytes applied between snapshots (auto)."),
                     new HostFlag(
                             "--snapshot-bytes-per-second",
                             "storage.snapshot-bytes-per-second",

@@ -4,23 +4,20 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.storage.format.RecordLocation;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps one group's entries to their locations, with twelve bytes per entry and one position per
- * term. The log writer thread modifies it and any thread may read it. The lock is never held during
- * I/O.
+ * Maps one group's entries to their locations, with one position per term. The log writer thread
+ * modifies it and any thread may read it. The only I/O under the lock is that of the {@link
+ * IndexFile}, for a very long log.
  */
 public final class EntryIndex {
-    private static final int FIRST_CAPACITY = 4;
     private static final int MAX_KEPT_UNSYNCED = 16;
 
     private final LiveBytes live;
     private LogPosition base;
-    private long[] places = new long[FIRST_CAPACITY];
-    private int[] lengths = new int[FIRST_CAPACITY];
+    private final EntryLocations locations;
     private int count;
 
     /** The total record size of the retained entries. */
@@ -40,6 +37,7 @@ public final class EntryIndex {
     public EntryIndex(LogPosition base, LiveBytes live) {
         this.base = base;
         this.live = live;
+        this.locations = new EntryLocations(live.indexFile());
     }
 
     /**
@@ -50,10 +48,8 @@ public final class EntryIndex {
     public EntryIndex(LogPosition base, List<LogPosition> terms, LogPosition last, LiveBytes live) {
         this(base, live);
         count = Math.toIntExact(last.index() - base.index());
-        places = new long[Math.max(FIRST_CAPACITY, count)];
-        lengths = new int[places.length];
         for (int i = 0; i < count; i++) {
-            kept(i);
+            keep(i, RecordLocation.LOST, 0);
         }
         this.terms.addAll(terms);
     }
@@ -63,16 +59,18 @@ public final class EntryIndex {
         for (long index = base.index() + 1; index <= base.index() + count; index++) {
             if (index > other.base().index() && other.holds(positionAt(index))) {
                 int at = (int) (index - other.base.index() - 1);
-                move((int) (index - base.index() - 1), other.places[at], other.lengths[at]);
+                move(
+                        (int) (index - base.index() - 1),
+                        other.locations.place(at),
+                        other.locations.length(at));
             }
         }
     }
 
     /** Discards the index, so that its entries no longer pin segments. */
     public synchronized void discard() {
-        for (int i = 0; i < count; i++) {
-            dropped(i);
-        }
+        dropped(0, count);
+        locations.retain(0, 0);
         count = 0;
         terms.clear();
         unsynced.clear();
@@ -81,8 +79,8 @@ public final class EntryIndex {
     /** Returns the positions of the entries whose data is lost. */
     public synchronized List<LogPosition> lost() {
         List<LogPosition> lost = new ArrayList<>();
-        for (int i = 0; i < count; i++) {
-            if (places[i] == RecordLocation.LOST) {
+        for (int i = locations.find(0, count, EntryIndex::isLostSegment); i < count; i++) {
+            if (locations.place(i) == RecordLocation.LOST) {
                 lost.add(positionAt(base.index() + 1 + i));
             }
         }
@@ -92,7 +90,7 @@ public final class EntryIndex {
     /** Returns whether the entry is retained but its data is lost. */
     public synchronized boolean isLost(long index) {
         long at = index - base.index() - 1;
-        return at >= 0 && at < count && places[(int) at] == RecordLocation.LOST;
+        return at >= 0 && at < count && locations.place((int) at) == RecordLocation.LOST;
     }
 
     public synchronized LogPosition base() {
@@ -108,14 +106,20 @@ public final class EntryIndex {
         return bytes;
     }
 
-    private void kept(int i) {
-        live.add(places[i], lengths[i]);
-        bytes += lengths[i];
+    private void keep(int i, long place, int length) {
+        locations.set(i, place, length);
+        live.add(place, length);
+        bytes += length;
     }
 
-    private void dropped(int i) {
-        live.remove(places[i], lengths[i]);
-        bytes -= lengths[i];
+    private void dropped(int from, int until) {
+        locations.forEachRun(
+                from,
+                until,
+                run -> {
+                    live.remove(run.segment(), run.entries(), run.bytes());
+                    bytes -= run.bytes();
+                });
     }
 
     /** Points a retained entry, which may be lost, at a copy. */
@@ -126,14 +130,14 @@ public final class EntryIndex {
     /** Marks the data of a retained entry as lost. */
     synchronized void markLost(long index) {
         int i = (int) (index - base.index() - 1);
-        move(i, RecordLocation.LOST, lengths[i]);
+        move(i, RecordLocation.LOST, locations.length(i));
     }
 
     private void move(int i, long place, int length) {
-        dropped(i);
-        places[i] = place;
-        lengths[i] = length;
-        kept(i);
+        int before = locations.length(i);
+        live.remove(locations.place(i), before);
+        bytes -= before;
+        keep(i, place, length);
     }
 
     /** Returns whether the position is the base or a retained entry. */
@@ -150,13 +154,10 @@ public final class EntryIndex {
     synchronized void moveBase(LogPosition position) {
         int drop = (int) Math.min(position.index() - base.index(), count);
         int dropUnsynced = Math.max(drop - (count - unsynced.size()), 0);
-        for (int i = 0; i < drop; i++) {
-            dropped(i);
-        }
+        dropped(0, drop);
+        locations.retain(drop, count);
         unsynced.subList(0, dropUnsynced).clear();
         count -= drop;
-        places = Arrays.copyOfRange(places, drop, drop + Math.max(count, FIRST_CAPACITY));
-        lengths = Arrays.copyOfRange(lengths, drop, drop + Math.max(count, FIRST_CAPACITY));
         LogPosition first = count == 0 ? null : positionAt(position.index() + 1);
         terms.removeIf(run -> run.index() <= position.index() + 1);
         if (first != null) {
@@ -190,13 +191,7 @@ public final class EntryIndex {
 
     /** Appends an entry that is already on disk. */
     public synchronized void add(long term, long place, int length) {
-        if (count == places.length) {
-            places = Arrays.copyOf(places, count + (count >> 1) + 2);
-            lengths = Arrays.copyOf(lengths, places.length);
-        }
-        places[count] = place;
-        lengths[count] = length;
-        kept(count);
+        keep(count, place, length);
         count++;
         if (terms.isEmpty() || lastTerm() != term) {
             terms.add(new LogPosition(term, base.index() + count));
@@ -233,9 +228,8 @@ public final class EntryIndex {
                         Math.min(Math.max(keep - firstUnsynced, 0), unsynced.size()),
                         unsynced.size())
                 .clear();
-        for (int i = keep; i < count; i++) {
-            dropped(i);
-        }
+        dropped(keep, count);
+        locations.retain(0, keep);
         count = keep;
         while (!terms.isEmpty() && terms.get(terms.size() - 1).index() >= from) {
             terms.remove(terms.size() - 1);
@@ -250,7 +244,7 @@ public final class EntryIndex {
     public synchronized boolean synced(long before) {
         int first = count - unsynced.size();
         int done = 0;
-        while (done < unsynced.size() && places[first + done] < before) {
+        while (done < unsynced.size() && locations.place(first + done) < before) {
             done++;
         }
         unsynced.subList(0, done).clear();
@@ -266,21 +260,15 @@ public final class EntryIndex {
 
     /** Returns whether any entry is in a segment up to {@code last}. */
     public synchronized boolean hasUpTo(long last) {
-        for (int i = 0; i < count; i++) {
-            if (isStoredUpTo(last, i)) {
-                return true;
-            }
-        }
-        return false;
+        return locations.find(0, count, segment -> isUpTo(last, segment)) < count;
     }
 
     /** Returns the size of the entries in segments up to {@code last}. */
     public synchronized long bytesUpTo(long last) {
-        long bytes = 0;
-        for (int i = 0; i < count; i++) {
-            bytes += isStoredUpTo(last, i) ? lengths[i] : 0;
-        }
-        return bytes;
+        long[] sum = {0};
+        locations.forEachRun(
+                0, count, run -> sum[0] += isUpTo(last, run.segment()) ? run.bytes() : 0);
+        return sum[0];
     }
 
     /**
@@ -289,30 +277,42 @@ public final class EntryIndex {
      */
     public synchronized @Nullable EntrySelection selectUpTo(
             long last, long from, int maxBytes, int maxCount) {
-        int first = (int) Math.max(0, from - base.index() - 1);
-        while (first < count && !isStoredUpTo(last, first)) {
-            first++;
-        }
+        int start = (int) Math.max(0, from - base.index() - 1);
+        int first = locations.find(start, count, segment -> isUpTo(last, segment));
         if (first == count) {
             return null;
         }
         int end = first;
         int most = first + Math.min(count - first, maxCount);
         for (long bytes = 0; end < most && isStoredUpTo(last, end); end++) {
-            bytes += lengths[end];
+            bytes += locations.length(end);
             if (bytes > maxBytes && end > first) {
                 break;
             }
         }
-        return new EntrySelection(
-                base.index() + 1 + first,
-                Arrays.copyOfRange(places, first, end),
-                Arrays.copyOfRange(lengths, first, end),
-                List.of());
+        return selection(first, end, List.of());
+    }
+
+    private EntrySelection selection(int first, int end, List<Entry> tail) {
+        long[] places = new long[end - first];
+        int[] lengths = new int[end - first];
+        for (int i = first; i < end; i++) {
+            places[i - first] = locations.place(i);
+            lengths[i - first] = locations.length(i);
+        }
+        return new EntrySelection(base.index() + 1 + first, places, lengths, tail);
     }
 
     private boolean isStoredUpTo(long last, int i) {
-        return places[i] != RecordLocation.LOST && RecordLocation.segment(places[i]) <= last;
+        return isUpTo(last, RecordLocation.segment(locations.place(i)));
+    }
+
+    private static boolean isUpTo(long last, long segment) {
+        return !isLostSegment(segment) && segment <= last;
+    }
+
+    private static boolean isLostSegment(long segment) {
+        return segment == RecordLocation.segment(RecordLocation.LOST);
     }
 
     /**
@@ -333,7 +333,10 @@ public final class EntryIndex {
         }
         int end = first;
         for (long weight = 0; end < count; end++) {
-            weight += Entry.OVERHEAD_BYTES + lengths[end] - RecordEncoder.ENTRY_OVERHEAD_BYTES;
+            weight +=
+                    Entry.OVERHEAD_BYTES
+                            + locations.length(end)
+                            - RecordEncoder.ENTRY_OVERHEAD_BYTES;
             if (weight > maxBytes && end > first) {
                 break;
             }
@@ -345,11 +348,7 @@ public final class EntryIndex {
                         unsynced.subList(
                                 Math.max(stored - firstUnsynced, 0),
                                 Math.max(end - firstUnsynced, 0)));
-        return new EntrySelection(
-                from,
-                Arrays.copyOfRange(places, first, stored),
-                Arrays.copyOfRange(lengths, first, stored),
-                tail);
+        return selection(first, stored, tail);
     }
 
     private long lastTerm() {

@@ -14,6 +14,22 @@ public final class LiveBytes {
     /** Caches the last updated segment, which is usually the next one too. */
     private Live last = new Live(0);
 
+    private final IndexFile indexFile;
+
+    /** Creates the counts for indexes that stay on the heap. */
+    public LiveBytes() {
+        this(new IndexFile(null));
+    }
+
+    public LiveBytes(IndexFile indexFile) {
+        this.indexFile = indexFile;
+    }
+
+    /** Returns the file that the counted indexes share. */
+    public IndexFile indexFile() {
+        return indexFile;
+    }
+
     private static final class Live {
         private final long segment;
         private long entries;
@@ -34,13 +50,16 @@ public final class LiveBytes {
     }
 
     void remove(long place, int bytes) {
-        long segment = RecordLocation.segment(place);
+        remove(RecordLocation.segment(place), 1, bytes);
+    }
+
+    void remove(long segment, int entries, long bytes) {
         if (last.segment != segment) {
             last = bySegment.computeIfAbsent(segment, Live::new);
         }
         Live live = last;
-        assert live.entries > 0 : FileNames.segment(segment) + " has no entries";
-        live.entries--;
+        assert live.entries >= entries : FileNames.segment(segment) + " has too few entries";
+        live.entries -= entries;
         live.bytes -= bytes;
         if (live.entries == 0) {
             bySegment.remove(segment);

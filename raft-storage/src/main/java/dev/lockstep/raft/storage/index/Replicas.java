@@ -40,7 +40,16 @@ public final class Replicas {
                     Fault.Code.AMNESIA, "an earlier replica was removed from this host", false);
 
     private final ConcurrentHashMap<Long, ReplicaLog> byKey = new ConcurrentHashMap<>();
-    private final LiveBytes live = new LiveBytes();
+    private final LiveBytes live;
+
+    /** Creates replicas whose indexes stay on the heap. */
+    public Replicas() {
+        this(new IndexFile(null));
+    }
+
+    public Replicas(IndexFile indexFile) {
+        live = new LiveBytes(indexFile);
+    }
 
     public LiveBytes live() {
         return live;

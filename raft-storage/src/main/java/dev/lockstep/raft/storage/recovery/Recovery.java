@@ -10,6 +10,7 @@ import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.format.StorageErrors;
 import dev.lockstep.raft.storage.format.Uuids;
 import dev.lockstep.raft.storage.index.CorruptSegments;
+import dev.lockstep.raft.storage.index.IndexFile;
 import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.index.ResetReason;
@@ -49,8 +50,8 @@ public final class Recovery {
 
     private final Disk disk;
     private final List<Segment> segments;
-    private final Replicas replicas = new Replicas();
-    private final CorruptSegments damaged = new CorruptSegments(replicas.live());
+    private final Replicas replicas;
+    private final CorruptSegments damaged;
     private final BatchReplayer replay;
     private final BatchScanner scan;
     private final SegmentTail tail;
@@ -68,9 +69,12 @@ public final class Recovery {
      * @param executor runs the read-ahead
      * @throws dev.lockstep.raft.model.StorageException if the log cannot be recovered
      */
-    public Recovery(Disk disk, NodeId node, List<Segment> segments, Executor executor)
+    public Recovery(
+            IndexFile indexFile, Disk disk, NodeId node, List<Segment> segments, Executor executor)
             throws IOException {
         this.disk = disk;
+        this.replicas = new Replicas(indexFile);
+        this.damaged = new CorruptSegments(replicas.live());
         this.segments = new ArrayList<>(segments);
         long first = segments.get(0).sequence();
         this.replay = new BatchReplayer(node, replicas, first);

@@ -14,16 +14,23 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the snapshot files of an open directory, and creates, publishes, quarantines and deletes
  * them. Several threads may use it at once.
  */
 final class SnapshotCatalog {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotCatalog.class);
+
     /** The size of the trailer, which holds the file's length and checksum. */
     private static final int END_BYTES = 13;
 
@@ -85,6 +92,34 @@ final class SnapshotCatalog {
         }
         all.sort(Comparator.comparingLong(LogPosition::index));
         return all;
+    }
+
+    /** Counts each group's largest file: a newer one may be by reference while it is fetched. */
+    SnapshotFootprint footprint() {
+        Map<Long, Long> byGroup = new HashMap<>();
+        boolean writing = false;
+        for (String name : names) {
+            if (SnapshotName.isPublished(name)) {
+                byGroup.merge(SnapshotName.groupKey(name), sizeOf(name), Math::max);
+            }
+            writing |= SnapshotName.isTaken(name);
+        }
+        LongSummaryStatistics sizes =
+                byGroup.values().stream().mapToLong(Long::longValue).summaryStatistics();
+        return new SnapshotFootprint(sizes.getSum(), Math.max(0, sizes.getMax()), writing);
+    }
+
+    private long sizeOf(String name) {
+        SnapshotId id = known.get(name);
+        if (id != null) {
+            return id.bytes();
+        }
+        try (Disk.File file = disk.openToRead(name)) {
+            return file.size();
+        } catch (IOException e) {
+            LOG.debug("{} does not count towards the log's limit", where(name), e);
+            return 0;
+        }
     }
 
     SnapshotId readId(String name, LogPosition position) throws IOException {

@@ -73,6 +73,11 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
         return catalog.list(group);
     }
 
+    /** Measures the snapshots of all groups, open or not. */
+    public SnapshotFootprint footprint() {
+        return catalog.footprint();
+    }
+
     /** Deletes a group's snapshots once its removal is durable. The next open retries failures. */
     public void deleteAll(GroupId group) {
         try {

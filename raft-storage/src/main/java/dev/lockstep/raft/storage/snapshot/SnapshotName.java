@@ -48,6 +48,11 @@ public final class SnapshotName {
         return Long.parseUnsignedLong(file.substring(KEY_AT, KEY_AT + DIGITS), 16);
     }
 
+    /** Returns whether this is the temporary name of a locally taken snapshot. */
+    static boolean isTaken(String file) {
+        return file.endsWith("-taken.tmp");
+    }
+
     public static boolean isTemporary(String file) {
         return TEMPORARY.matcher(file).matches();
     }

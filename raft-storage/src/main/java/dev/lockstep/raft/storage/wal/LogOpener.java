@@ -10,6 +10,7 @@ import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import dev.lockstep.raft.storage.format.StorageErrors;
 import dev.lockstep.raft.storage.format.Uuids;
+import dev.lockstep.raft.storage.index.IndexFile;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.meta.IdentityFile;
@@ -43,6 +44,7 @@ public final class LogOpener {
     private final IoExecutors executors;
     private final int segmentBlocks;
     private final LogSizeLimit bound;
+    private final IndexFile indexFile;
 
     /** Whether the end of the log was removed on purpose. */
     private final boolean cut;
@@ -61,6 +63,7 @@ public final class LogOpener {
         this.executors = executors;
         this.segmentBlocks = Math.toIntExact(bound.segmentBytes() / Blocks.BYTES);
         this.bound = bound;
+        this.indexFile = new IndexFile(disk);
         this.cut = cut;
     }
 
@@ -74,6 +77,7 @@ public final class LogOpener {
                 close(preallocator, e);
             }
             segments.forEach(segment -> close(segment.file(), e));
+            close(indexFile, e);
             close(lock, e);
             throw e;
         }
@@ -105,11 +109,11 @@ public final class LogOpener {
         Recovery recovery =
                 segments.isEmpty()
                         ? null
-                        : new Recovery(disk, node, segments, executors.preparing());
+                        : new Recovery(indexFile, disk, node, segments, executors.preparing());
         if (recovery != null && !cut && recovery.isLastSegmentMissing()) {
             long last = segments.get(segments.size() - 1).sequence();
             segments.add(Segment.missing(last + 1, identity.incarnation()));
-            recovery = new Recovery(disk, node, segments, executors.preparing());
+            recovery = new Recovery(indexFile, disk, node, segments, executors.preparing());
         }
         if (identity.boot() == 0 && recovery != null && recovery.nextBatchNumber() > 1) {
             throw StorageErrors.corrupt(
@@ -127,6 +131,7 @@ public final class LogOpener {
             disk.delete(SegmentFactory.TEMP_NAME);
         }
         SnapshotFiles.removeUnfinished(disk);
+        indexFile.removeLeftover();
         PeersFile.removeLeftovers(disk);
         if (peers == null) {
             PeersFile.quarantine(disk);
@@ -144,7 +149,7 @@ public final class LogOpener {
         preallocator = made;
         if (recovery == null) {
             segments.add(made.take(1, segmentBlocks));
-            recovery = new Recovery(disk, node, segments, executors.preparing());
+            recovery = new Recovery(indexFile, disk, node, segments, executors.preparing());
         }
         recovery.makeDurable();
         SnapshotFiles.deleteAll(disk, recovery.replicas().definitelyRemoved());

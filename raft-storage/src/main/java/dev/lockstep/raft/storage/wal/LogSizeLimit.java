@@ -1,17 +1,38 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
+
 /**
  * The log's size limit and the thresholds that enforce it. Two segments are reserved: one for
  * preallocation, and one for writes that a full log must still accept.
  *
- * @param bytes the limit for all segments, including spare files
- * @param segmentBytes the size of a regular segment
+ * <p>An automatic limit grows with the snapshots, as the log between them does. The log writer
+ * thread adjusts it, and any thread may read it.
  */
-public record LogSizeLimit(long bytes, long segmentBytes) {
+public final class LogSizeLimit {
     public static final long DEFAULT_BYTES = 4L << 30;
     static final int MIN_SEGMENTS = 4;
 
-    public LogSizeLimit {
+    /** Three quarters of this cover a snapshot interval and the log retained for a follower. */
+    private static final int LOG_PER_SNAPSHOT_BYTE = 12;
+
+    private final long baseBytes;
+    private final long segmentBytes;
+    private final boolean automatic;
+    private volatile long bytes;
+    private volatile boolean lowOnSpace;
+
+    /** Creates a fixed limit. */
+    public LogSizeLimit(long bytes, long segmentBytes) {
+        this(bytes, segmentBytes, false);
+    }
+
+    /**
+     * @param bytes the limit for all segments, including spare files
+     * @param segmentBytes the size of a regular segment
+     * @param automatic whether the limit grows from there with the snapshots
+     */
+    public LogSizeLimit(long bytes, long segmentBytes, boolean automatic) {
         if (bytes < MIN_SEGMENTS * segmentBytes) {
             throw new IllegalArgumentException(
                     "the log size limit must be at least "
@@ -21,6 +42,33 @@ public record LogSizeLimit(long bytes, long segmentBytes) {
                             + " bytes: "
                             + bytes);
         }
+        this.baseBytes = bytes;
+        this.bytes = bytes;
+        this.segmentBytes = segmentBytes;
+        this.automatic = automatic;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    long segmentBytes() {
+        return segmentBytes;
+    }
+
+    /** Returns whether the log is large enough for {@link #adjust} to matter. */
+    boolean dependsOnSnapshots(long used) {
+        return automatic && used > baseBytes / 16;
+    }
+
+    /** Adapts an automatic limit to the snapshots and to the disk's free space. */
+    void adjust(long used, SnapshotFootprint snapshots, long freeBytes) {
+        long wanted = baseBytes + LOG_PER_SNAPSHOT_BYTE * snapshots.totalBytes();
+        // The limit falls only as the log does, so that a deleted snapshot causes no backpressure.
+        bytes = Math.max(wanted, Math.min(bytes, 2 * used));
+        // The next snapshot may be twice as large. One in progress is already taking its space.
+        long next = snapshots.writing() ? 0 : 2 * snapshots.largestBytes();
+        lowOnSpace = freeBytes < next + MIN_SEGMENTS * segmentBytes;
     }
 
     /**
@@ -28,7 +76,7 @@ public record LogSizeLimit(long bytes, long segmentBytes) {
      * cleans only when it is very cheap, because active groups will soon drop their entries anyway.
      */
     int cleanedPart(long used) {
-        if (used > usable() / 2) {
+        if (used > usable() / 2 || isLowOnSpace(used)) {
             return 2;
         }
         return used > usable() / 8 ? 8 : 32;
@@ -36,7 +84,7 @@ public record LogSizeLimit(long bytes, long segmentBytes) {
 
     /** Returns whether groups should take snapshots to free log space. */
     boolean needsSnapshots(long used) {
-        return used > usable() / 4 * 3;
+        return used > usable() / 4 * 3 || isLowOnSpace(used);
     }
 
     /** Returns whether new proposals should be rejected. */
@@ -47,6 +95,10 @@ public record LogSizeLimit(long bytes, long segmentBytes) {
     /** Returns whether another spare file fits within the limit. */
     boolean maySpare(long used, int spares) {
         return used + (spares + 2) * segmentBytes <= bytes;
+    }
+
+    private boolean isLowOnSpace(long used) {
+        return lowOnSpace && dependsOnSnapshots(used);
     }
 
     private long usable() {

@@ -89,7 +89,16 @@ public final class SharedLog implements LogStore {
         Cleaner cleaner = new Cleaner(replicas, segments, writer, reader, bound, damaged);
         this.reclaimer =
                 new SpaceReclaimer(
-                        disk, replicas, segments, preallocator, writer, cleaner, bound, damaged);
+                        disk,
+                        replicas,
+                        segments,
+                        preallocator,
+                        writer,
+                        cleaner,
+                        bound,
+                        damaged,
+                        snapshots);
+        reclaimer.adjustLimit();
         this.appender = new ReplicaAppender(writer, reclaimer);
         this.lifecycle =
                 new ReplicaLifecycle(
@@ -284,8 +293,10 @@ public final class SharedLog implements LogStore {
     @Override
     public void close() throws IOException {
         guard.close();
+        Closeable indexFile = replicas.live().indexFile();
         // Resources close in reverse order, so the lock is released last, even after a failure.
         try (lock;
+                indexFile;
                 segments;
                 snapshots;
                 preallocator) {

@@ -9,6 +9,7 @@ import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.segment.Segment;
 import dev.lockstep.raft.storage.segment.SegmentPreallocator;
 import dev.lockstep.raft.storage.segment.Segments;
+import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +26,9 @@ final class SpaceReclaimer {
     /** The number of free-space checks between repeated snapshot requests. */
     private static final int CHECKS_BETWEEN_REQUESTS = 16;
 
+    /** Deleting gigabytes of log at once would delay the acknowledgements of all groups. */
+    private static final long MAX_FREED_BYTES_PER_SYNC = 128 << 20;
+
     private final Disk disk;
     private final Replicas replicas;
     private final Segments segments;
@@ -33,6 +37,13 @@ final class SpaceReclaimer {
     private final Cleaner cleaner;
     private final LogSizeLimit bound;
     private final CorruptSegments damaged;
+    private final SnapshotFiles snapshots;
+
+    /** The size of the log when its limit was last adjusted. */
+    private long adjustedAtBytes;
+
+    /** Whether the last sync left unneeded segments for the next. */
+    private boolean moreToFree;
 
     /** Whether entries were dropped since the last search for free segments. */
     private boolean mayFree;
@@ -53,7 +64,9 @@ final class SpaceReclaimer {
             WalWriter writer,
             Cleaner cleaner,
             LogSizeLimit bound,
-            CorruptSegments damaged) {
+            CorruptSegments damaged,
+            SnapshotFiles snapshots) {
+        this.snapshots = snapshots;
         this.disk = disk;
         this.replicas = replicas;
         this.segments = segments;
@@ -69,8 +82,24 @@ final class SpaceReclaimer {
         mayFree = true;
     }
 
+    /** Adjusts an automatic limit if a segment was added or freed, or the log is full. */
+    void adjustLimit() {
+        long used = segments.bytes();
+        if (bound.dependsOnSnapshots(used) && (used != adjustedAtBytes || isFull())) {
+            long free = Long.MAX_VALUE;
+            try {
+                free = disk.usableBytes();
+            } catch (IOException e) {
+                LOG.warn("Cannot determine the free space in {}: {}", disk, e.toString());
+            }
+            bound.adjust(used, snapshots.footprint(), free);
+        }
+        adjustedAtBytes = used;
+    }
+
     /** Appends the next step of copied entries, for the coming sync to make durable. */
     void beforeSync() throws IOException {
+        adjustLimit();
         cleaner.copy();
     }
 
@@ -110,7 +139,7 @@ final class SpaceReclaimer {
     }
 
     boolean isFreeing() {
-        return isFull() && cleaner.hasMore() && diskFull() == null;
+        return (moreToFree || (isFull() && cleaner.hasMore())) && diskFull() == null;
     }
 
     void checkFreeSpace() throws IOException {
@@ -140,12 +169,20 @@ final class SpaceReclaimer {
      * Frees unneeded segments. Each name is removed durably before the next, so that a crash never
      * leaves a gap.
      *
-     * @return false if the disk is read-only or too full even for this
+     * @return false if some remain: there are many, or the disk is read-only or too full even for
+     *     this
      */
     private boolean freeSegments() throws IOException {
         long needed = writer.firstNeeded(damaged.firstKept());
+        long before = segments.bytes();
+        moreToFree = false;
         try {
             while (freeing != null || segments.first().sequence() < needed) {
+                if (before - segments.bytes() >= MAX_FREED_BYTES_PER_SYNC && diskFull() == null) {
+                    moreToFree = true;
+                    mayFree = true;
+                    return false;
+                }
                 if (freeing == null) {
                     freeing = segments.first();
                     mayReuseFreeing = segments.removeFirst();

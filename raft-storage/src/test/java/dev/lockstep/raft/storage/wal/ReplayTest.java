@@ -15,6 +15,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.Samples;
+import dev.lockstep.raft.storage.index.IndexFile;
 import dev.lockstep.raft.storage.index.RecordEncoder;
 import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.io.FileNames;
@@ -103,6 +104,7 @@ class ReplayTest {
             throws IOException {
         Recovery recovery =
                 new Recovery(
+                        new IndexFile(null),
                         disk,
                         NODE,
                         List.of(Segment.open(disk, 1, identity.incarnation())),

@@ -1,0 +1,147 @@
+package dev.lockstep.raft.storage.index;
+
+import dev.lockstep.raft.storage.Disk;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Holds the pages of a host's entry indexes that exceed their share of the heap. The file is
+ * created on first use and never synced, because recovery rebuilds the indexes from the log.
+ * Thread-safe.
+ */
+public final class IndexFile implements Closeable {
+    private static final Logger LOG = LoggerFactory.getLogger(IndexFile.class);
+
+    static final String NAME = "index.tmp";
+    static final int PAGE_ENTRIES = 4096;
+    private static final int PLACES_BYTES = PAGE_ENTRIES * Long.BYTES;
+    private static final int PAGE_BYTES = PLACES_BYTES + PAGE_ENTRIES * Integer.BYTES;
+
+    /** 12 MiB, or about a million entries. */
+    private static final int HEAP_PAGES = 256;
+
+    private final BitSet used = new BitSet();
+
+    /** Null if pages cannot be stored. */
+    private @Nullable Disk disk;
+
+    private Disk.@Nullable File file;
+    private int freeHeapPages;
+    private boolean warned;
+
+    /** The place of a stored page. */
+    record Slot(int number, long checksum) {}
+
+    /**
+     * @param disk the directory for the file, or null to keep all pages on the heap
+     */
+    public IndexFile(@Nullable Disk disk) {
+        this(disk, HEAP_PAGES);
+    }
+
+    IndexFile(@Nullable Disk disk, int heapPages) {
+        this.disk = disk;
+        this.freeHeapPages = heapPages;
+    }
+
+    /** Deletes the file of an earlier process. */
+    public synchronized void removeLeftover() throws IOException {
+        if (file == null && disk != null && disk.list().contains(NAME)) {
+            disk.delete(NAME);
+        }
+    }
+
+    /** Returns whether one more full page may stay on the heap, until {@link #releaseHeap}. */
+    synchronized boolean reserveHeap() {
+        if (freeHeapPages == 0) {
+            return false;
+        }
+        freeHeapPages--;
+        return true;
+    }
+
+    synchronized void releaseHeap() {
+        freeHeapPages++;
+    }
+
+    /** Stores a full page. Returns null if that fails, and the page must stay on the heap. */
+    synchronized @Nullable Slot write(long[] places, int[] lengths) {
+        if (disk == null) {
+            return null;
+        }
+        ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
+        page.asLongBuffer().put(places);
+        page.position(PLACES_BYTES).asIntBuffer().put(lengths);
+        Slot slot = new Slot(used.nextClearBit(0), checksum(page));
+        try {
+            if (file == null) {
+                removeLeftover();
+                file = disk.create(NAME);
+            }
+            file.write(page.clear(), (long) slot.number() * PAGE_BYTES);
+        } catch (IOException e) {
+            if (!warned) {
+                LOG.warn(
+                        "Cannot write {} in {}, so the log's index uses more heap: {}",
+                        NAME,
+                        disk,
+                        e.toString());
+            }
+            warned = true;
+            return null;
+        }
+        used.set(slot.number());
+        return slot;
+    }
+
+    /**
+     * @throws UncheckedIOException if the page is unreadable or corrupt
+     */
+    synchronized void read(Slot slot, long[] places, int[] lengths) {
+        ByteBuffer page = ByteBuffer.allocate(PAGE_BYTES);
+        try {
+            if (file == null) {
+                throw new IOException("the log is closed");
+            }
+            int read = file.read(page, (long) slot.number() * PAGE_BYTES);
+            if (read < PAGE_BYTES || checksum(page) != slot.checksum()) {
+                throw new IOException("page " + slot.number() + " is corrupt");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(
+                    "cannot read " + NAME + " (" + e.getMessage() + "); a restart rebuilds it", e);
+        }
+        page.clear().asLongBuffer().get(places);
+        page.position(PLACES_BYTES).asIntBuffer().get(lengths);
+    }
+
+    synchronized void free(Slot slot) {
+        used.clear(slot.number());
+    }
+
+    private static long checksum(ByteBuffer page) {
+        CRC32C crc = new CRC32C();
+        crc.update(page.duplicate().clear());
+        return crc.getValue();
+    }
+
+    @Override
+    public synchronized void close() throws IOException {
+        try {
+            if (file != null) {
+                file.close();
+                file = null;
+                removeLeftover();
+            }
+        } finally {
+            disk = null;
+        }
+    }
+}
