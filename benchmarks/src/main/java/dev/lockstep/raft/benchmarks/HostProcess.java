@@ -20,14 +20,14 @@ final class HostProcess {
     private final BufferedReader responses;
     private final BufferedWriter commands;
 
-    private HostProcess(Class<?> main, String node, Path directory, List<String> peers)
+    HostProcess(Class<?> main, String node, Path directory, List<String> peers, int heapMib)
             throws IOException {
         this.node = node;
         List<String> command =
                 new ArrayList<>(
                         List.of(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                "-Xmx1g",
+                                "-Xmx" + heapMib + "m",
                                 "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
@@ -47,10 +47,10 @@ final class HostProcess {
      * @param main a main class that takes a node id, a directory and the addresses of all hosts
      */
     static List<HostProcess> three(Class<?> main, Path directory) throws IOException {
-        List<String> peers = peers();
+        List<String> peers = peers(3);
         List<HostProcess> hosts = new ArrayList<>();
         for (int i = 1; i <= peers.size(); i++) {
-            hosts.add(new HostProcess(main, "n" + i, directory, peers));
+            hosts.add(new HostProcess(main, "n" + i, directory, peers, 1024));
         }
         for (HostProcess host : hosts) {
             host.response();
@@ -59,14 +59,14 @@ final class HostProcess {
     }
 
     /** Picks free ports, because another benchmark may be running. */
-    private static List<String> peers() throws IOException {
-        try (ServerSocket first = new ServerSocket(0);
-                ServerSocket second = new ServerSocket(0);
-                ServerSocket third = new ServerSocket(0)) {
-            return List.of(
-                    "n1=127.0.0.1:" + first.getLocalPort(),
-                    "n2=127.0.0.1:" + second.getLocalPort(),
-                    "n3=127.0.0.1:" + third.getLocalPort());
+    static List<String> peers(int count) throws IOException {
+        if (count == 0) {
+            return new ArrayList<>();
+        }
+        try (ServerSocket held = new ServerSocket(0)) { // held open, so that the ports differ
+            List<String> peers = peers(count - 1);
+            peers.add("n" + count + "=127.0.0.1:" + held.getLocalPort());
+            return peers;
         }
     }
 
