@@ -114,6 +114,10 @@ public final class RaftCore {
             return;
         }
         state.env.advanceTime(nowNanos, wallMillis, logMillis);
+        if (event instanceof Event.SlowLink link) {
+            roles.current().onSlowLink(link);
+            return;
+        }
         if (LeaderQuiescence.isActivity(event)) {
             ReplicaId by = event instanceof Event.Received received ? received.from() : null;
             roles.current().onActivity(by, LeaderQuiescence.isClientRequest(event));

@@ -7,11 +7,13 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.Transport;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +44,11 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public PeerBoots peerBoots() {
         return store.peerBoots();
+    }
+
+    @Override
+    public void linkDelays(Function<NodeId, LinkDelay> delays) {
+        failureDetector.links().measureWith(delays);
     }
 
     @Override

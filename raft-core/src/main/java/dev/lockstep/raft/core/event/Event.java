@@ -58,6 +58,17 @@ public sealed interface Event {
      */
     record Suspected(NodeId host) implements Event {}
 
+    /**
+     * Bulk data delays the messages between this host and a peer. This only postpones timeouts, and
+     * fires none itself, so all slow links can be reported before a deadline is handled.
+     *
+     * @param inboundNanos how long nothing but bulk data has been arriving from the peer
+     * @param roundTripNanos the delay of a heartbeat and its response together
+     * @param logBacklogNanos the age of the oldest log traffic that has yet to reach the peer
+     */
+    record SlowLink(NodeId peer, long inboundNanos, long roundTripNanos, long logBacklogNanos)
+            implements Event {}
+
     /** This replica is about to close, and resigns if it leads. */
     record Resign() implements Event {}
 

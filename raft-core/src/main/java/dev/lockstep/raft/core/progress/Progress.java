@@ -50,6 +50,13 @@ public final class Progress {
     private final RetransmissionTimeout retransmission = new RetransmissionTimeout();
 
     private long heardNanos;
+
+    /** When a slow link last explained the follower's silence. */
+    private long excusedNanos = NEVER;
+
+    /** When the oldest unacknowledged append was last known to be in transit. */
+    private long inTransitNanos = NEVER;
+
     private boolean replaced;
     private long confirmedRound;
 
@@ -128,6 +135,27 @@ public final class Progress {
 
     public void heard(long nowNanos) {
         heardNanos = nowNanos;
+    }
+
+    void excuseSilence(long nowNanos) {
+        excusedNanos = nowNanos;
+    }
+
+    /** Returns when unexplained silence began. This is no evidence that the follower is alive. */
+    long silentSinceNanos() {
+        return Math.max(heardNanos, excusedNanos);
+    }
+
+    /**
+     * Restarts the retransmission timeout if the awaited append may still be in transit. Traffic
+     * that was queued later does not count, so other groups cannot delay a retransmission forever.
+     *
+     * @param queuedNanos when the oldest undelivered message to the follower's host was queued
+     */
+    void inTransit(long queuedNanos, long nowNanos) {
+        if (queuedNanos <= waitingSinceNanos) {
+            inTransitNanos = nowNanos;
+        }
     }
 
     public void quiesced(long attempt) {
@@ -342,7 +370,8 @@ public final class Progress {
      */
     public boolean isStuck(long nowNanos, long patienceNanos) {
         return (paused || probeSent || !window.isEmpty())
-                && nowNanos - waitingSinceNanos >= retransmission.timeoutNanos(patienceNanos);
+                && nowNanos - Math.max(waitingSinceNanos, inTransitNanos)
+                        >= retransmission.timeoutNanos(patienceNanos);
     }
 
     private void probeFrom(long index) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.progress;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.Configurations;
 import dev.lockstep.raft.core.log.LogView;
@@ -174,7 +175,27 @@ public final class ProgressTracker implements Iterable<Progress> {
 
     /** Returns how long the leader has waited for responses from a quorum. */
     public long silenceNanos() {
-        return env.now() - Math.max(silenceResetNanos, reached(env.now(), Progress::heardNanos));
+        return env.now()
+                - Math.max(silenceResetNanos, reached(env.now(), Progress::silentSinceNanos));
+    }
+
+    /** Postpones the quorum check and retransmissions, as far as the link explains the wait. */
+    public void onSlowLink(Event.SlowLink link) {
+        long timeout = env.electionTimeoutNanos();
+        for (Progress follower : all) {
+            if (!follower.replica.node().equals(link.peer())) {
+                continue;
+            }
+            long silence = env.now() - Math.max(silenceResetNanos, follower.heardNanos());
+            // The delay is measured at intervals, so it need only explain most of the silence.
+            if (silence < 2 * link.roundTripNanos()) {
+                follower.excuseSilence(env.now());
+            }
+            if (link.logBacklogNanos() > 0) {
+                // The margin covers the time between emitting an append and queueing it.
+                follower.inTransit(env.now() - link.logBacklogNanos() - timeout / 4, env.now());
+            }
+        }
     }
 
     /** Restarts the measurement of {@link #silenceNanos}. */

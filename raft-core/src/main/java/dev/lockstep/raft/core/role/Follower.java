@@ -2,6 +2,7 @@ package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.election.ElectionTimer;
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.membership.NonMemberAnnouncer;
 import dev.lockstep.raft.core.replication.AppendHandler;
@@ -153,6 +154,17 @@ public final class Follower extends RoleState {
         }
         timer.restart();
         campaign();
+    }
+
+    /** Waits for heartbeats that may be behind the data now arriving. Gives no lease promise. */
+    @Override
+    public void onSlowLink(Event.SlowLink link) {
+        ReplicaId leader = state.knownLeader.replica();
+        if (leader != null
+                && leader.node().equals(link.peer())
+                && link.inboundNanos() >= state.env.electionTimeoutNanos() / 2) {
+            timer.postpone(state.env.now() + state.env.electionTimeoutNanos() / 2);
+        }
     }
 
     @Override

@@ -273,6 +273,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
+    public void onSlowLink(Event.SlowLink link) {
+        followers.onSlowLink(link);
+    }
+
+    @Override
     public void onProcessPause() {
         followers.resetSilence();
     }

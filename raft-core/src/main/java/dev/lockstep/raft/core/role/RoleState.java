@@ -1,6 +1,7 @@
 package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.read.ReadHandler;
 import dev.lockstep.raft.message.AppendEntries;
@@ -140,6 +141,9 @@ public abstract sealed class RoleState permits BootstrapRole, Follower, Candidat
 
     /** Called after a process pause, during which the silence of peers means nothing. */
     public void onProcessPause() {}
+
+    /** Called when bulk data may explain the silence of a peer. */
+    public void onSlowLink(Event.SlowLink link) {}
 
     public void onDisconnected(NodeId peer) {}
 

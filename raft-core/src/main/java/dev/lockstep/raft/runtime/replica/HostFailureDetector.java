@@ -6,6 +6,7 @@ import dev.lockstep.raft.message.LeaderClaim;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.monitor.LinkMonitor;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ public final class HostFailureDetector {
     private final ReplicaId self;
     private final SplittableRandom random;
     private final long timeoutNanos;
+    private final LinkMonitor links;
     private final Map<NodeId, Watched> watched = new ConcurrentSkipListMap<>();
 
     /** Access to this host's groups on all core loops. */
@@ -160,7 +162,12 @@ public final class HostFailureDetector {
         this.identity = identity;
         this.self = new ReplicaId(identity.node(), identity.incarnation());
         this.timeoutNanos = timeoutNanos;
+        this.links = new LinkMonitor(timeoutNanos);
         this.random = new SplittableRandom(seed);
+    }
+
+    public LinkMonitor links() {
+        return links;
     }
 
     CoreLoop host() {
@@ -242,6 +249,10 @@ public final class HostFailureDetector {
             return;
         }
         scheduleProbe(peer);
+        if (links.delaysResponses(peer.node)) {
+            peer.silent = 0;
+            peer.unanswered = 0;
+        }
         if (peer.heard) {
             peer.heard = false;
             peer.silent = 0;

@@ -30,6 +30,7 @@ import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
+import dev.lockstep.raft.runtime.request.ReplyGrace;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
 import dev.lockstep.raft.runtime.time.LogClockSync;
@@ -82,6 +83,7 @@ public final class Replica implements SnapshotOwner {
     final LogClockSync logTime;
     private final ClockOffsetWarning clockWarning;
     private final ReplicaQuiescence quiescence;
+    private final ReplyGrace replyGrace;
     private final DeadlineTimer timer;
     private final TimerBarrier timerBarrier;
     private long drainNanos;
@@ -153,6 +155,7 @@ public final class Replica implements SnapshotOwner {
                         messages::sendSoon,
                         view,
                         () -> host.replicas().connections());
+        this.replyGrace = new ReplyGrace(options.electionTimeout().toNanos());
         this.copies = new CopyCountRequests();
         this.replies = new ReplySender(host, turn, options, core::term, messages::sendSoon);
         this.proposals =
@@ -315,6 +318,11 @@ public final class Replica implements SnapshotOwner {
                 long now = host.clock().nanoTime();
                 long wallMillis = host.clock().wallMillis();
                 long logMillis = logTime.advance(now, wallMillis);
+                if (wakeNanos() <= now) {
+                    for (Event.SlowLink link : slowLinks(now)) {
+                        core.step(now, wallMillis, link);
+                    }
+                }
                 if (hostStalled(now)) {
                     core.step(now, wallMillis, logMillis, new Event.StoodStill());
                 }
@@ -330,6 +338,12 @@ public final class Replica implements SnapshotOwner {
             quiescence.update();
             turn.schedule();
         }
+    }
+
+    private List<Event.SlowLink> slowLinks(long now) {
+        return host.failureDetector()
+                .links()
+                .slowLinks(host.replicas().connections().keySet(), now);
     }
 
     /** Returns whether this host has stalled, so that messages from peers may still be unread. */
@@ -444,8 +458,17 @@ public final class Replica implements SnapshotOwner {
         return CopyCountRequests.count(peers(), view.configuration(), index);
     }
 
+    private long replyDeadlineNanos() {
+        return replyGrace.extend(core.leader(), proposals.replyDeadlineNanos());
+    }
+
     private void expire(long now) {
-        proposals.expireReplies(now);
+        if (proposals.replyDeadlineNanos() <= now) {
+            replyGrace.update(core.leader(), slowLinks(now), proposals.replyDeadlineNanos(), now);
+        }
+        if (replyDeadlineNanos() <= now) {
+            proposals.expireReplies(now);
+        }
         if (proposals.deadlineNanos() <= now) {
             proposals.expire(now, view.noLeaderCause());
         }
@@ -502,7 +525,7 @@ public final class Replica implements SnapshotOwner {
         if (reads.awaitsIndex()) {
             deadline = Math.min(deadline, now + options.electionTimeout().toNanos() / 2);
         }
-        deadline = Math.min(deadline, Math.max(proposals.replyDeadlineNanos(), now + 1));
+        deadline = Math.min(deadline, Math.max(replyDeadlineNanos(), now + 1));
         deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
         boolean isLed = effects.leader() != null;
         if (isLed && proposals.resumeNanos() != Long.MAX_VALUE) {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
+import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +37,23 @@ public sealed interface Frame {
      * The response to an accepted Hello.
      *
      * @param others the addresses of the sender's other connected peers
+     * @param flowControl whether the sender accepts fragments and acknowledges probes
      */
-    record HelloAck(int version, HostIdentity host, long challenge, List<PeerAddress> others)
-            implements Frame {}
+    record HelloAck(
+            int version,
+            HostIdentity host,
+            long challenge,
+            List<PeerAddress> others,
+            boolean flowControl)
+            implements Frame {
+        /** Creates the response of a host without flow control. */
+        public HelloAck(int version, HostIdentity host, long challenge, List<PeerAddress> others) {
+            this(version, host, challenge, others, false);
+        }
+    }
+
+    /** The next bytes of the connection's nested stream of frames. */
+    record Fragment(ByteBuffer bytes) implements Frame {}
 
     /** A refused handshake. The codec truncates and sanitizes its text for logging. */
     record Refusal(Fault fault) implements Frame {}
@@ -48,9 +63,11 @@ public sealed interface Frame {
     /** Well-formed content that this version does not understand. */
     record Unknown(String what) implements Frame {}
 
-    /** The keepalive frames, which have no content. */
+    /** The keepalive and flow control frames. */
     enum Signal implements Frame {
         PING,
-        PONG
+        PONG,
+        PROBE,
+        PROBE_ACK
     }
 }

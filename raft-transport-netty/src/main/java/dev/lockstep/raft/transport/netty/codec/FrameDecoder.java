@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -48,7 +49,7 @@ public final class FrameDecoder {
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int field = tag >>> 3;
             if ((tag & 7) != WireFormat.WIRETYPE_LENGTH_DELIMITED
-                    || field > Wire.Frame.PONG_FIELD_NUMBER) {
+                    || field > Wire.Frame.FRAGMENT_FIELD_NUMBER) {
                 in.skipField(tag);
                 continue;
             }
@@ -85,8 +86,12 @@ public final class FrameDecoder {
             case Wire.Frame.HELLO_ACK_FIELD_NUMBER -> HandshakeFrames.helloAck(in);
             case Wire.Frame.REFUSAL_FIELD_NUMBER -> HandshakeFrames.refusal(in);
             case FrameEncoder.ENVELOPE -> new Frame.Data(envelope(in, bytes, sender));
-            case Wire.Frame.PING_FIELD_NUMBER -> Frame.Signal.PING;
-            default -> Frame.Signal.PONG;
+            case Wire.Frame.PING_FIELD_NUMBER -> HandshakeFrames.ping(in);
+            case Wire.Frame.PONG_FIELD_NUMBER -> HandshakeFrames.pong(in);
+            default ->
+                    new Frame.Fragment(
+                            ByteBuffer.wrap(
+                                    bytes, in.getTotalBytesRead(), in.getBytesUntilLimit()));
         };
     }
 

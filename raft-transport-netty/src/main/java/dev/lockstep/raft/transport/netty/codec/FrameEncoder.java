@@ -88,6 +88,18 @@ public final class FrameEncoder {
         bytes.done();
     }
 
+    /** Returns the bytes that precede a fragment's content, including the length prefix. */
+    public byte[] fragmentHeader(int contentBytes) {
+        sizes.reset();
+        sizes.nested(Wire.Frame.FRAGMENT_FIELD_NUMBER, contentBytes);
+        int fieldBytes = (int) sizes.size();
+        byte[] header = new byte[HEADER_BYTES + fieldBytes];
+        bytes.to(ByteBuffer.wrap(header).putInt(fieldBytes + contentBytes));
+        bytes.nested(Wire.Frame.FRAGMENT_FIELD_NUMBER, contentBytes);
+        bytes.done();
+        return header;
+    }
+
     private static void writeHead(Envelope envelope, FieldSink out) {
         UUID incarnation = envelope.from().incarnation();
         out.fixed64(1, envelope.group());

@@ -61,6 +61,7 @@ public final class HandshakeFrames {
                                         .setVersion(ack.version())
                                         .setHost(host(ack.host()))
                                         .setChallenge(ack.challenge())
+                                        .setFlowControl(ack.flowControl())
                                         .addAllOthers(
                                                 ack.others().stream()
                                                         .map(HandshakeFrames::address)
@@ -88,10 +89,10 @@ public final class HandshakeFrames {
 
     public static byte[] encode(Frame.Signal signal) {
         Wire.Frame.Builder frame = Wire.Frame.newBuilder();
-        if (signal == Frame.Signal.PING) {
-            frame.setPing(Wire.Ping.getDefaultInstance());
+        if (signal == Frame.Signal.PING || signal == Frame.Signal.PROBE) {
+            frame.setPing(Wire.Ping.newBuilder().setProbe(signal == Frame.Signal.PROBE));
         } else {
-            frame.setPong(Wire.Pong.getDefaultInstance());
+            frame.setPong(Wire.Pong.newBuilder().setProbe(signal == Frame.Signal.PROBE_ACK));
         }
         return framed(frame.build());
     }
@@ -114,7 +115,18 @@ public final class HandshakeFrames {
                 wire.getVersion(),
                 identity(wire.getHost()),
                 wire.getChallenge(),
-                usable(wire.getOthersList()));
+                usable(wire.getOthersList()),
+                wire.getFlowControl());
+    }
+
+    static Frame.Signal ping(CodedInputStream in) throws IOException {
+        return Wire.Ping.parseFrom(in, NONE).getProbe() ? Frame.Signal.PROBE : Frame.Signal.PING;
+    }
+
+    static Frame.Signal pong(CodedInputStream in) throws IOException {
+        return Wire.Pong.parseFrom(in, NONE).getProbe()
+                ? Frame.Signal.PROBE_ACK
+                : Frame.Signal.PONG;
     }
 
     static Frame.Refusal refusal(CodedInputStream in) throws IOException {

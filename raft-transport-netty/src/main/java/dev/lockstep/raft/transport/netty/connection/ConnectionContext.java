@@ -9,6 +9,7 @@ import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.address.ListenAddress;
 import dev.lockstep.raft.transport.netty.codec.FrameDecoder;
 import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
@@ -21,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,9 @@ final class ConnectionContext {
 
     /** Inbound connections that are still in their handshake, oldest first. */
     final Map<InboundConnection, ChannelHandlerContext> pendingHandshakes = new LinkedHashMap<>();
+
+    /** The delay of each established inbound connection. Read by any thread. */
+    final Map<NodeId, ReceiveDelay> receiveDelays = new ConcurrentHashMap<>();
 
     /** Runs the CPU-intensive steps of TLS handshakes. */
     private final Executor tlsWork;

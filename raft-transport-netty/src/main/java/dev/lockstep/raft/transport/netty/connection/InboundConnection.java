@@ -2,9 +2,11 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
+import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.channel.ChannelHandlerContext;
 import java.util.Collections;
@@ -33,13 +35,17 @@ final class InboundConnection extends PeerConnection {
     private static final long MAX_INTERVAL_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     private static final byte[] PONG = HandshakeFrames.encode(Frame.Signal.PONG);
+    private static final byte[] PROBE_ACK = HandshakeFrames.encode(Frame.Signal.PROBE_ACK);
 
     private final PeerLinks links;
+    private final FragmentReader fragments;
+    private final ReceiveDelay delay = new ReceiveDelay(System.nanoTime());
     private String from = "";
     private @Nullable NodeId peer;
     private boolean helloReceived;
     private boolean handshaking;
     private boolean received;
+    private boolean receivedControl;
     private boolean droppedBefore;
     private boolean wasIdle;
     private long lastReadNanos;
@@ -55,6 +61,7 @@ final class InboundConnection extends PeerConnection {
     InboundConnection(ConnectionContext host, PeerLinks links) {
         super(host, HandshakeFrames.magic());
         this.links = links;
+        this.fragments = new FragmentReader(this, host.options.maxFrameBytes());
     }
 
     @Override
@@ -93,6 +100,7 @@ final class InboundConnection extends PeerConnection {
                 Frame.Data carried) { // the decoder rejects envelopes before the handshake
             host.counters.framesReceived.increment();
             received = true;
+            receivedControl |= Lane.of(carried.envelope().message()) == Lane.CONTROL;
             host.receiver.received(carried.envelope());
             return true;
         }
@@ -104,7 +112,19 @@ final class InboundConnection extends PeerConnection {
             }
             return false;
         }
+        if (fragments.isReading() && !(frame instanceof Frame.Unknown)) {
+            return false; // fragments carry only envelopes
+        }
+        if (frame instanceof Frame.Fragment fragment) {
+            fragments.read(ctx, fragment);
+            return true;
+        }
+        if (frame == Frame.Signal.PROBE && ctx.channel().isWritable()) {
+            write(ctx, PROBE_ACK);
+            return true;
+        }
         if (frame == Frame.Signal.PING) {
+            receivedControl = true;
             if (!ctx.channel().isWritable()) {
                 return false; // the peer sends pings but does not read the pongs
             }
@@ -157,13 +177,18 @@ final class InboundConnection extends PeerConnection {
             return;
         }
         peer = node;
+        host.receiveDelays.put(node, delay);
         raiseLimit(host.options.maxFrameBytes());
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
         write(
                 ctx,
                 HandshakeFrames.encode(
                         new Frame.HelloAck(
-                                version, host.self, hello.challenge(), links.addresses(node))));
+                                version,
+                                host.self,
+                                hello.challenge(),
+                                links.addresses(node),
+                                true)));
         ctx.flush();
         idleTimeoutNanos =
                 TimeUnit.MILLISECONDS.toNanos(
@@ -214,6 +239,11 @@ final class InboundConnection extends PeerConnection {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
+        boolean isDelayed = delay.read(receivedControl || peer == null, System.nanoTime());
+        receivedControl = false;
+        if (isDelayed && !isStopped() && ctx.channel().isWritable()) {
+            write(ctx, PONG); // the peer's ping may be waiting behind the bulk data
+        }
         ctx.flush();
         if (received) {
             received = false;
@@ -237,12 +267,14 @@ final class InboundConnection extends PeerConnection {
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
         stop(); // frees a partial frame, which a pending timer would keep reachable
+        fragments.stop();
         finishHandshake();
         if (idleCheck != null) {
             idleCheck.cancel(false); // the peer chose the delay, which may be days
         }
         if (peer != null) {
             host.claims.release(peer, ctx.channel());
+            host.receiveDelays.remove(peer, delay);
         }
     }
 

@@ -2,13 +2,11 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import java.security.SecureRandom;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,12 +25,9 @@ final class OutboundConnection extends PeerConnection {
 
     /** Receives the events of an outbound connection. */
     interface Listener {
-        /**
-         * @param others the addresses at which the peer reaches other nodes
-         */
-        void onEstablished(Channel channel, List<PeerAddress> others);
+        void onEstablished(Channel channel, Frame.HelloAck ack);
 
-        void onPong();
+        void onPong(boolean acknowledgesProbe);
     }
 
     OutboundConnection(ConnectionContext host, NodeId peer, Listener owner) {
@@ -72,8 +67,8 @@ final class OutboundConnection extends PeerConnection {
             }
             return false;
         }
-        if (frame == Frame.Signal.PONG) {
-            owner.onPong();
+        if (frame == Frame.Signal.PONG || frame == Frame.Signal.PROBE_ACK) {
+            owner.onPong(frame == Frame.Signal.PROBE_ACK);
             return true;
         }
         if (frame instanceof Frame.Unknown) {
@@ -109,7 +104,7 @@ final class OutboundConnection extends PeerConnection {
             return;
         }
         host.refusals.forget(refusalKey(peer));
-        owner.onEstablished(ctx.channel(), ack.others());
+        owner.onEstablished(ctx.channel(), ack);
     }
 
     @Override

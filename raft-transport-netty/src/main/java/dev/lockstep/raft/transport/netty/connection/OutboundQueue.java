@@ -2,13 +2,18 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
+import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.flow.SendWindow;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +22,9 @@ import org.jspecify.annotations.Nullable;
  * The send queue of one peer, with a bounded lane for each priority.
  *
  * <p>The channel receives only a little data at a time, from the highest-priority lane that has
- * any. A heartbeat therefore waits for about {@link #MAX_PENDING_BYTES} plus one frame, however
- * many entries are queued. Snapshots have the lowest priority, but get one buffer after every
- * {@link #LOG_BYTES_PER_SNAPSHOT_CHUNK} of log traffic.
+ * any. A {@link SendWindow} limits the bulk data in flight, and a buffer that exceeds its allowance
+ * leaves in fragments, between which control frames pass. Snapshots have the lowest priority, but
+ * get one buffer after every {@link #LOG_BYTES_PER_SNAPSHOT_CHUNK} of log traffic.
  *
  * <p>Control messages that are flushed together share a frame, because thousands of groups send
  * heartbeats at the same moment. Small frames between two flushes take one system call. Under
@@ -40,7 +45,14 @@ final class OutboundQueue {
     /** Writing also pauses at this many pending writes, so that small frames coalesce. */
     private static final int MAX_PENDING_WRITES = 4;
 
+    /** With its header, a fragment fits the lowest {@code maxFrameBytes}. */
+    private static final int MAX_FRAGMENT_BYTES = 63 * 1024;
+
+    private static final byte[] PROBE = HandshakeFrames.encode(Frame.Signal.PROBE);
+
     private final Channel channel;
+    private final boolean flowControl;
+    private final SendWindow window = new SendWindow(System.nanoTime());
     private final long maxFrameBytes;
     private final FrameEncoder encoder = new FrameEncoder(new MessageFormats());
     private final LogThrottle oversize = new LogThrottle();
@@ -57,6 +69,11 @@ final class OutboundQueue {
     /** The rest of a partly written chunk, which must leave before any other frame. */
     private @Nullable ByteBuf remainder;
 
+    /** The rest of a bulk buffer that leaves in fragments, before any other bulk data. */
+    private @Nullable ByteBuf fragmented;
+
+    private Lane bulkLane = Lane.LOG; // of the latest bulk buffer
+    private boolean probeFollows; // once the remainder is written
     private FrameLane remainderLane;
 
     private boolean discarded;
@@ -65,7 +82,13 @@ final class OutboundQueue {
     private int pendingWrites; // not yet accepted by the socket; event loop only
     private long pendingBytes;
 
+    /** Creates the queue for a peer that supports neither fragments nor probes. */
     OutboundQueue(Channel channel, NettyOptions options) {
+        this(channel, options, false);
+    }
+
+    OutboundQueue(Channel channel, NettyOptions options, boolean flowControl) {
+        this.flowControl = flowControl;
         this.channel = channel;
         this.maxFrameBytes = options.maxFrameBytes();
         control = new FrameLane(channel, options.maxQueuedControlBytes());
@@ -124,6 +147,7 @@ final class OutboundQueue {
         }
         encoder.write(envelope, buffer);
         extendsLastFrame |= lane == control;
+        window.queued(Lane.of(envelope.message()), size, System.nanoTime());
         return true;
     }
 
@@ -147,6 +171,24 @@ final class OutboundQueue {
         return control.writtenTotal() >= added;
     }
 
+    /** Records a pong, which may open the window. */
+    void pong(boolean acknowledgesProbe) {
+        synchronized (this) {
+            if (acknowledgesProbe) {
+                window.acknowledged(System.nanoTime());
+            } else {
+                window.heard(System.nanoTime());
+            }
+        }
+        flush();
+    }
+
+    /** Returns the link's delay, given that of the inbound connection. Thread-safe. */
+    synchronized LinkDelay delay(long inboundNanos, long nowNanos) {
+        return new LinkDelay(
+                inboundNanos, window.delayNanos(nowNanos), window.logBacklogNanos(nowNanos));
+    }
+
     /** Starts writing the queued frames. Writing continues as the socket accepts them. */
     void flush() {
         boolean any = false;
@@ -163,39 +205,90 @@ final class OutboundQueue {
                 || (remainder != null && !slicesOnDemand);
     }
 
-    /** Writes the next buffer or slice to the channel. Returns false if nothing is queued. */
+    /**
+     * Writes the next buffer, fragment or slice to the channel. Returns false if none may leave.
+     */
     private boolean writeNext() {
+        byte[] header = null;
         FrameLane lane;
         ByteBuf chunk;
+        boolean probe;
         synchronized (this) {
-            lane = remainder == null ? nextLane() : remainderLane;
-            chunk = remainder == null ? lane.poll() : remainder;
+            if (remainder == null && !control.isEmpty()) {
+                remainder = control.poll();
+                remainderLane = control;
+            } else if (remainder == null) {
+                header = takeBulk();
+            }
+            lane = remainderLane;
+            chunk = remainder;
             if (chunk == null) {
                 return false;
             }
-            remainder = null;
             if (chunk.readableBytes() > SLICE_BYTES) {
-                remainder = chunk;
-                remainderLane = lane;
                 chunk = chunk.readRetainedSlice(SLICE_BYTES);
+            } else {
+                remainder = null;
             }
-            if (lane == snapshot) {
-                logBeforeSnapshot = 0;
-            } else if (lane == log && !snapshot.isEmpty()) {
-                logBeforeSnapshot += chunk.readableBytes();
-            }
+            probe = probeFollows && remainder == null;
+            probeFollows &= !probe;
+        }
+        if (header != null) {
+            writeFraming(header);
         }
         writeSlice(lane, chunk);
+        if (probe) {
+            writeFraming(PROBE);
+        }
         return true;
     }
 
-    /** Returns the lane to write next, which is empty only if all lanes are. */
-    private FrameLane nextLane() {
-        if (!control.isEmpty()) {
-            return control;
+    /**
+     * Moves the next piece of bulk data to {@link #remainder}, if the window allows one.
+     *
+     * @return the header that must precede the piece if it is a fragment, otherwise null
+     */
+    private byte @Nullable [] takeBulk() {
+        if (fragmented == null && log.isEmpty() && snapshot.isEmpty()) {
+            return null;
+        }
+        long now = System.nanoTime();
+        long allowance = flowControl ? window.allowance(now) : Long.MAX_VALUE;
+        ByteBuf buffer = allowance == 0 ? null : nextBulkBuffer();
+        if (buffer == null) {
+            return null;
+        }
+        int size = buffer.readableBytes();
+        boolean isFragment = fragmented != null || size > allowance;
+        if (isFragment) {
+            size = (int) Math.min(allowance, Math.min(size, MAX_FRAGMENT_BYTES));
+        }
+        fragmented = size < buffer.readableBytes() ? buffer : null;
+        remainder = fragmented == null ? buffer : buffer.readRetainedSlice(size);
+        remainderLane = lane(bulkLane);
+        if (bulkLane == Lane.SNAPSHOT) {
+            logBeforeSnapshot = 0;
+        } else if (!snapshot.isEmpty()) {
+            logBeforeSnapshot += size;
+        }
+        if (flowControl) {
+            probeFollows = window.sent(bulkLane, size, now);
+        } else {
+            window.sentUnprobed(bulkLane, size);
+        }
+        return isFragment ? encoder.fragmentHeader(size) : null;
+    }
+
+    private @Nullable ByteBuf nextBulkBuffer() {
+        if (fragmented != null) {
+            return fragmented;
         }
         boolean isSnapshotsTurn = logBeforeSnapshot >= LOG_BYTES_PER_SNAPSHOT_CHUNK;
-        return log.isEmpty() || isSnapshotsTurn && !snapshot.isEmpty() ? snapshot : log;
+        bulkLane =
+                log.isEmpty() || (isSnapshotsTurn && !snapshot.isEmpty())
+                        ? Lane.SNAPSHOT
+                        : Lane.LOG;
+        return lane(bulkLane).poll();
     }
 
     /** Releases all queued buffers and rejects further envelopes. */
@@ -204,6 +297,10 @@ final class OutboundQueue {
         if (remainder != null) {
             remainder.release();
             remainder = null;
+        }
+        if (fragmented != null) {
+            fragmented.release();
+            fragmented = null;
         }
         control.discard();
         log.discard();
@@ -217,6 +314,13 @@ final class OutboundQueue {
 
     synchronized long queuedBytes() {
         return control.queuedTotal() + log.queuedTotal() + snapshot.queuedTotal() - writtenTotal();
+    }
+
+    /** Writes bytes that belong to no lane. */
+    private void writeFraming(byte[] bytes) {
+        ChannelFuture write = channel.write(Unpooled.wrappedBuffer(bytes));
+        closeIfFailed(write);
+        write.addListener(done -> closeIfFailed(write));
     }
 
     private void writeSlice(FrameLane lane, ByteBuf slice) {

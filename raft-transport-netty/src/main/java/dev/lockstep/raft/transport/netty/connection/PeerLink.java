@@ -3,9 +3,12 @@ package dev.lockstep.raft.transport.netty.connection;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.address.PeerAddressCandidates;
+import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -27,7 +30,7 @@ import org.slf4j.Logger;
 
 /**
  * Maintains the outbound connection to one peer: resolves its address, dials it and reconnects with
- * backoff. Confined to the event loop, except for {@link #send} and the lookups.
+ * backoff. Confined to the event loop, except for {@link #send}, {@link #delay} and the lookups.
  */
 final class PeerLink implements OutboundConnection.Listener {
     private static final Logger LOG = TransportLog.LOG;
@@ -116,6 +119,16 @@ final class PeerLink implements OutboundConnection.Listener {
         if (to != null) {
             to.flush();
         }
+    }
+
+    LinkDelay delay() {
+        OutboundQueue to = queue;
+        if (to == null) {
+            return LinkDelay.NONE;
+        }
+        ReceiveDelay from = host.receiveDelays.get(peer);
+        long now = System.nanoTime();
+        return to.delay(from == null ? 0 : from.nanos(now), now);
     }
 
     void dial() {
@@ -270,7 +283,7 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     @Override
-    public void onEstablished(Channel established, List<PeerAddress> others) {
+    public void onEstablished(Channel established, Frame.HelloAck ack) {
         LOG.info("{}: connected to {}", host.self.node(), dialled);
         candidates.onConnected();
         lateLookupResult = null;
@@ -279,7 +292,7 @@ final class PeerLink implements OutboundConnection.Listener {
         if (dialled != null && dialledAt != null) {
             lastKnown = new KnownAddress(dialled, dialledAt);
         }
-        OutboundQueue opened = new OutboundQueue(established, host.options);
+        OutboundQueue opened = new OutboundQueue(established, host.options, ack.flowControl());
         queue = opened;
         Keepalive watch = new Keepalive(opened, host.options.keepaliveTimeout());
         keepalive = watch;
@@ -291,7 +304,7 @@ final class PeerLink implements OutboundConnection.Listener {
                         everyNanos,
                         TimeUnit.NANOSECONDS);
         host.receiver.connected(peer);
-        onOthers.accept(others);
+        onOthers.accept(ack.others());
     }
 
     private void tick(Keepalive watch, Channel watched) {
@@ -306,7 +319,11 @@ final class PeerLink implements OutboundConnection.Listener {
     }
 
     @Override
-    public void onPong() {
+    public void onPong(boolean acknowledgesProbe) {
+        OutboundQueue to = queue;
+        if (to != null) {
+            to.pong(acknowledgesProbe);
+        }
         if (keepalive != null) {
             keepalive.pong();
         }

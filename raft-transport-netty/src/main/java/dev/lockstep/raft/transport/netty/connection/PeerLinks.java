@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
+import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.transport.netty.address.NameLookup;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
@@ -14,11 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The outbound links to all peers: those in the peer list, and unlisted ones that connected or were
- * reported by a peer. Confined to the event loop, except for {@link #to}.
+ * reported by a peer. Confined to the event loop, except for {@link #to}, {@link #delay} and {@link
+ * #linger}.
  */
 final class PeerLinks {
     /** Bounded, because without TLS each connection can claim a new node id. */
@@ -26,6 +29,9 @@ final class PeerLinks {
 
     /** Keeps a HelloAck within {@link HandshakeFrames#MAX_BYTES}. */
     private static final int MAX_REPORTED_BYTES = 2500;
+
+    private static final long LINGER_NANOS = 500_000_000;
+    private static final long LINGER_POLL_NANOS = 1_000_000;
 
     private final ConnectionContext host;
     private final Peers peers;
@@ -70,6 +76,11 @@ final class PeerLinks {
 
     @Nullable PeerLink to(NodeId node) {
         return byNode.get(node);
+    }
+
+    LinkDelay delay(NodeId node) {
+        PeerLink link = byNode.get(node);
+        return link == null ? LinkDelay.NONE : link.delay();
     }
 
     void flush() {
@@ -176,6 +187,16 @@ final class PeerLinks {
             }
         }
         return addresses;
+    }
+
+    /** Waits briefly for results that flow control still holds back. Not for the event loop. */
+    void linger() {
+        long start = System.nanoTime();
+        for (PeerLink link : byNode.values()) {
+            while (link.delay().logBacklogNanos() > 0 && System.nanoTime() - start < LINGER_NANOS) {
+                LockSupport.parkNanos(LINGER_POLL_NANOS);
+            }
+        }
     }
 
     void close() {

@@ -122,6 +122,7 @@ public final class TransportRuntime {
                         dialler.group(group),
                         rejectingOnThreadFailure(lookups),
                         lookup);
+        receiver.linkDelays(links::delay);
     }
 
     /** Returns this host's address, or null if unknown. With a bindAddress the lookup may fail. */
@@ -262,6 +263,7 @@ public final class TransportRuntime {
         if (coreLoop.inLoop()) {
             closeConnections();
         } else if (!group.isShuttingDown()) {
+            links.linger();
             // Wait for this: otherwise the shutdown would close the channels first, and the
             // receiver would be notified of lost connections.
             thread.await(host.loop.submit(this::closeConnections));

@@ -176,6 +176,13 @@ class GoldenBytesTest {
         frames.put("Refusal.auth", refusal(Fault.Code.PEER_AUTH_FAILED));
         frames.put("Ping", HandshakeFrames.encode(Frame.Signal.PING));
         frames.put("Pong", HandshakeFrames.encode(Frame.Signal.PONG));
+        frames.put("Ping.probe", HandshakeFrames.encode(Frame.Signal.PROBE));
+        frames.put("Pong.probe", HandshakeFrames.encode(Frame.Signal.PROBE_ACK));
+        frames.put(
+                "HelloAck.flowControl",
+                HandshakeFrames.encode(new Frame.HelloAck(1, HOST_2, 0x77, List.of(), true)));
+        byte[] header = new FrameEncoder(new MessageFormats()).fragmentHeader(2);
+        frames.put("Fragment", Arrays.copyOf(header, header.length + 2));
         return frames;
     }
 

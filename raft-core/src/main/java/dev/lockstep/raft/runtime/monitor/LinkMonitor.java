@@ -1,0 +1,62 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.LinkDelay;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the links on which bulk data delays other messages. The result is cached briefly, because
+ * thousands of groups ask at each heartbeat. Thread-safe.
+ */
+public final class LinkMonitor {
+    private static final int SAMPLES_PER_TIMEOUT = 100;
+
+    private record Sample(long takenNanos, List<Event.SlowLink> links) {}
+
+    private final long electionTimeoutNanos;
+    private volatile Function<NodeId, LinkDelay> delays = peer -> LinkDelay.NONE;
+    private volatile @Nullable Sample latest;
+
+    public LinkMonitor(long electionTimeoutNanos) {
+        this.electionTimeoutNanos = electionTimeoutNanos;
+    }
+
+    /** Sets the transport's measurements. */
+    public void measureWith(Function<NodeId, LinkDelay> source) {
+        delays = source;
+    }
+
+    /** Returns the links with a delay of at least a quarter of the election timeout. */
+    public List<Event.SlowLink> slowLinks(Collection<NodeId> peers, long nowNanos) {
+        Sample sample = latest;
+        if (sample != null
+                && nowNanos - sample.takenNanos < electionTimeoutNanos / SAMPLES_PER_TIMEOUT) {
+            return sample.links;
+        }
+        List<Event.SlowLink> links = new ArrayList<>();
+        for (NodeId peer : peers) {
+            LinkDelay delay = delays.apply(peer);
+            if (Math.max(delay.roundTripNanos(), delay.logBacklogNanos())
+                    >= electionTimeoutNanos / 4) {
+                links.add(
+                        new Event.SlowLink(
+                                peer,
+                                delay.inboundNanos(),
+                                delay.roundTripNanos(),
+                                delay.logBacklogNanos()));
+            }
+        }
+        latest = new Sample(nowNanos, links);
+        return links;
+    }
+
+    /** Returns whether flowing bytes delay the peer's responses by an election timeout or more. */
+    public boolean delaysResponses(NodeId peer) {
+        return delays.apply(peer).roundTripNanos() >= electionTimeoutNanos;
+    }
+}
