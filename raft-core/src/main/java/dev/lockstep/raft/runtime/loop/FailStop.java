@@ -17,7 +17,7 @@ public final class FailStop {
     private volatile @Nullable Throwable cause;
     private volatile Runnable onFailure = () -> {};
 
-    public FailStop() {
+    static {
         JvmErrors.preload();
     }
 
