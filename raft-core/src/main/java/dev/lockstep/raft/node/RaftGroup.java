@@ -45,7 +45,7 @@ public interface RaftGroup extends AutoCloseable {
 
     /**
      * Replicates a command and applies it to the state machine. A follower forwards the command to
-     * the leader. If no leader is known, the command waits for one.
+     * the leader. If no leader is known, the command waits for one. Commands proposed in order on this object that succeed are applied in that order.
      *
      * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain
      * #openSession session} for deduplicated retries.
