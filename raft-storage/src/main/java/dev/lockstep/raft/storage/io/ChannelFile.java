@@ -5,6 +5,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -169,6 +171,12 @@ final class ChannelFile implements Disk.File {
         // fdatasync is enough. A segment's size and block map were synced at its creation, and for
         // a growing file fdatasync writes the metadata needed to read the data back.
         writes.force(false);
+        if (Files.notExists(path)) { // a deleted file accepts writes, and loses them when closed
+            throw new NoSuchFileException(
+                    path.toString(),
+                    null,
+                    "deleted or moved while in use. Unless the file can be put back, its data is lost on this host: replace the node");
+        }
         if (largeBytes > 0) {
             writePolicy.recordTiming(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);
         }

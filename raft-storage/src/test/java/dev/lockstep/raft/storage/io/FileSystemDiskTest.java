@@ -51,6 +51,16 @@ class FileSystemDiskTest {
         FileSystemDisk.make(mounted, failing(new IOException("Invalid argument")));
     }
 
+    @Test
+    void syncFailsOnceTheFileHasBeenDeleted() throws IOException {
+        Path path = Files.createFile(parent.resolve("segment"));
+        try (ChannelFile file = ChannelFile.open(path, new DirectWritePolicy())) {
+            file.sync();
+            Files.delete(path);
+            assertThatThrownBy(file::sync).hasMessageContaining("segment: deleted or moved");
+        }
+    }
+
     private static FileSystemDisk.Syncing failing(IOException why) {
         return path -> {
             throw why;
