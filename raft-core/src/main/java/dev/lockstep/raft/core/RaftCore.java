@@ -22,6 +22,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.SnapshotTransfer;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -366,6 +367,11 @@ public final class RaftCore {
     /** Returns the last index of the latest durable snapshot, or 0. */
     public long snapshotIndex() {
         return state.snapshots.newestIndex();
+    }
+
+    /** Returns the progress of this replica's snapshot download, or null if there is none. */
+    public @Nullable SnapshotTransfer snapshotDownload() {
+        return roles.fault() == null ? state.snapshotFetcher.progress() : null;
     }
 
     /** Returns the term at an index of the log or at its base, otherwise -1. */

@@ -110,6 +110,14 @@ final class StorageDispatcher {
             state.snapshotTaker.onMeasured(measured.meta(), measured.bytes());
         } else if (event instanceof SnapshotEvent.Failed) {
             state.snapshotTaker.onFailed();
+            if (state.snapshots.isNewestLost()) {
+                state.health.cannotServeSnapshot();
+            }
+        } else if (event instanceof SnapshotEvent.Lost lost) {
+            state.snapshots.markLost(lost.index());
+            if (state.snapshots.isNewestLost()) {
+                state.snapshotTaker.request();
+            }
         } else if (event instanceof SnapshotEvent.Stored stored) {
             state.snapshotFetcher.onStored(stored);
         } else if (event instanceof SnapshotEvent.Received received) {

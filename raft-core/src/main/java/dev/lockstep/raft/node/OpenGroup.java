@@ -102,7 +102,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public CompletableFuture<GroupReport> report() {
         return failStop.call(
-                () -> handle.operator().report(peers -> new GroupReport(status(), peers)));
+                () ->
+                        handle.operator()
+                                .report(
+                                        (peers, transfers) ->
+                                                new GroupReport(status(), peers, transfers)));
     }
 
     @Override

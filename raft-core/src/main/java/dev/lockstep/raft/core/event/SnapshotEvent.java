@@ -32,6 +32,9 @@ public sealed interface SnapshotEvent {
     /** {@link SnapshotTask.StoreChunk} failed, and the partial file was discarded. */
     record Unusable(SnapshotId id) implements SnapshotEvent {}
 
+    /** The local snapshot that ends at this index is missing, unreadable or corrupt. */
+    record Lost(long index) implements SnapshotEvent {}
+
     /** The downloaded file does not match its id, and was discarded. */
     record Damaged(SnapshotId id) implements SnapshotEvent {}
 }

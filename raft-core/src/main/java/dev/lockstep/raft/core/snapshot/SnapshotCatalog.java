@@ -46,6 +46,9 @@ public final class SnapshotCatalog {
         private boolean fetched;
         private long fetchedNanos;
 
+        /** Whether the file has turned out to be missing or corrupt. */
+        private boolean lost;
+
         Held(SnapshotMeta meta) {
             this.meta = meta;
         }
@@ -102,6 +105,17 @@ public final class SnapshotCatalog {
         return held.get(held.size() - 1);
     }
 
+    /** Stops serving a snapshot. Its entry stays, because the log is compacted up to it. */
+    public void markLost(long index) {
+        for (Held one : held) {
+            one.lost |= one.position().index() == index;
+        }
+    }
+
+    public boolean isNewestLost() {
+        return !held.isEmpty() && newest().lost;
+    }
+
     void removeNewest() {
         held.remove(held.size() - 1);
     }
@@ -113,7 +127,7 @@ public final class SnapshotCatalog {
     @Nullable Held newestFull(long atLeast) {
         for (int i = held.size() - 1; i >= 0; i--) {
             Held one = held.get(i);
-            if (!one.meta.byReference() && one.position().index() >= atLeast) {
+            if (!one.lost && !one.meta.byReference() && one.position().index() >= atLeast) {
                 return one;
             }
         }
@@ -126,7 +140,7 @@ public final class SnapshotCatalog {
             return newestFull(request.atLeast());
         }
         for (Held one : held) {
-            if (one.position().equals(id.position()) && !one.meta.byReference()) {
+            if (one.position().equals(id.position()) && !one.lost && !one.meta.byReference()) {
                 return one;
             }
         }
@@ -138,7 +152,8 @@ public final class SnapshotCatalog {
             return false;
         }
         SnapshotMeta newest = held.get(held.size() - 1).meta;
-        return newest.byReference() && newest.position().equals(meta.position());
+        return (newest.byReference() || isNewestLost())
+                && newest.position().equals(meta.position());
     }
 
     /** Returns whether a snapshot at this position covers entries that the log cannot supply. */

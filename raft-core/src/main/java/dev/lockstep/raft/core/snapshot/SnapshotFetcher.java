@@ -13,6 +13,7 @@ import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.SnapshotTransfer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,20 @@ public final class SnapshotFetcher {
     /** Returns whether no chunk is being stored and any request has timed out. */
     public boolean isIdle() {
         return !storing && (source == null || env.now() - activeNanos >= timeoutNanos());
+    }
+
+    /** Returns the progress of the download, or null if there is none. */
+    public @Nullable SnapshotTransfer progress() {
+        if (window == null || source == null) {
+            return null;
+        }
+        SnapshotId id = window.id();
+        return new SnapshotTransfer(
+                source.node(),
+                env.self().node(),
+                id.position().index(),
+                window.storedBytes(),
+                id.bytes());
     }
 
     private long timeoutNanos() {

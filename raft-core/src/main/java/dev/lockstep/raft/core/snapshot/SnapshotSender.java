@@ -98,7 +98,7 @@ public final class SnapshotSender {
                 snapshotTaker.request();
             }
             // A snapshot of an earlier state would not satisfy the request.
-            if (env.durableState() != null
+            if ((env.durableState() != null || snapshots.isNewestLost())
                     && request.id() == null
                     && !snapshots.isEmpty()
                     && commits.dispatched() >= request.atLeast()) {

@@ -34,7 +34,7 @@ public final class SnapshotTaker {
 
     private boolean wanted;
 
-    /** Whether a peer needs a full snapshot while all are by reference. */
+    /** Whether a full snapshot is needed while all are by reference or lost. */
     private boolean stateWanted;
 
     /** Whether the next compaction should retain no log tail. */
@@ -76,6 +76,7 @@ public final class SnapshotTaker {
 
     public void request() {
         wanted = true;
+        stateWanted |= snapshots.isNewestLost();
     }
 
     /** Requests a snapshot that contains the state, for a peer to fetch. */
@@ -154,12 +155,13 @@ public final class SnapshotTaker {
     public void onTaken(SnapshotMeta meta) {
         snapshots.setTaking(null);
         if (snapshots.isStateOfNewest(meta)) {
-            snapshots.removeNewest(); // the full snapshot replaced the file of the reference
+            snapshots.removeNewest(); // the full snapshot replaced a reference or a lost file
             addForFetching(meta);
             return;
         }
         if (meta.position().index() <= snapshots.newestIndex()) {
             snapshots.dropUnlessNeeded(meta.position()); // a newer one was installed meanwhile
+            stateWanted &= snapshots.isNewestLost();
             return;
         }
         if (meta.position().index() > commits.committed()) {

@@ -7,10 +7,14 @@ package dev.lockstep.raft.core.state;
  */
 public final class Health {
     private static final long NANOS_PER_MILLI = 1_000_000;
+    private static final int WITHOUT_SNAPSHOT_TIMEOUTS = 10;
     private static final long NOT_FULL = Long.MIN_VALUE;
 
     /** When the disk became full, or {@link #NOT_FULL}. */
     private long fullSinceNanos = NOT_FULL;
+
+    /** Until when this replica should not lead, because it has no snapshot for its followers. */
+    private long withoutSnapshotUntilNanos = Long.MIN_VALUE;
 
     public final StallTimer disk = new StallTimer();
     public final StallTimer machine = new StallTimer();
@@ -23,6 +27,12 @@ public final class Health {
     public Health(Environment env) {
         this.env = env;
         this.readiness = new Readiness(env);
+    }
+
+    /** Reports a stall for a while after a failure to replace a lost snapshot. */
+    public void cannotServeSnapshot() {
+        withoutSnapshotUntilNanos =
+                env.now() + WITHOUT_SNAPSHOT_TIMEOUTS * env.electionTimeoutNanos();
     }
 
     public void diskFull(boolean now) {
@@ -46,7 +56,8 @@ public final class Health {
                 fullSinceNanos == NOT_FULL
                         ? 0
                         : Math.max(env.electionTimeoutNanos(), env.now() - fullSinceNanos);
-        return Math.max(full, machine.nanos(env.now()));
+        long lost = env.now() < withoutSnapshotUntilNanos ? env.electionTimeoutNanos() : 0;
+        return Math.max(Math.max(full, lost), machine.nanos(env.now()));
     }
 
     /** Returns whether disk and state machine have no pending work and the disk is not full. */

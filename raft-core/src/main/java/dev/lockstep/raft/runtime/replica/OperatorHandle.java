@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import java.time.Duration;
@@ -13,7 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,8 +35,14 @@ public final class OperatorHandle {
      *
      * @param mapper builds the result on the core loop, while the view is consistent with the list
      */
-    public <T> CompletableFuture<T> report(Function<List<PeerProgress>, T> mapper) {
-        return submit(true, (open, waiter) -> waiter.succeed(mapper.apply(open.peers())));
+    public <T> CompletableFuture<T> report(
+            BiFunction<List<PeerProgress>, List<SnapshotTransfer>, T> mapper) {
+        return submit(
+                true,
+                (open, waiter) -> {
+                    List<PeerProgress> peers = open.peers();
+                    waiter.succeed(mapper.apply(peers, open.messages.snapshotTransfers(peers)));
+                });
     }
 
     /** Counts the members, excluding the leader and witnesses, that have persisted the index. */

@@ -15,12 +15,16 @@ import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.runtime.snapshot.Uploads;
 import dev.lockstep.raft.spi.Envelope;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +36,9 @@ final class ReplicaMessages {
 
     /** Appends that the transport has rejected since the last drain. */
     private final List<Event.Unsent> unsent = new ArrayList<>();
+
+    /** Allocated on use, to keep idle groups small. */
+    private @Nullable Uploads uploads;
 
     ReplicaMessages(Replica replica) {
         this.replica = replica;
@@ -151,9 +158,28 @@ final class ReplicaMessages {
 
     void sendChunk(ReplicaId to, SnapshotChunk chunk) {
         if (!replica.isStopped()) {
-            send(to, chunk);
+            if (uploads == null) {
+                uploads =
+                        new Uploads(replica.core.self().node(), replica.options.electionTimeout());
+            }
+            if (send(to, chunk)) {
+                uploads.sent(to.node(), chunk, replica.host.clock().nanoTime());
+            }
             replica.turn.schedule(); // so that the network is flushed
         }
+    }
+
+    /** Returns the snapshots that this replica is sending or receiving. */
+    List<SnapshotTransfer> snapshotTransfers(List<PeerProgress> peers) {
+        List<SnapshotTransfer> transfers = new ArrayList<>();
+        if (uploads != null) {
+            transfers.addAll(uploads.active(peers, replica.host.clock().nanoTime()));
+        }
+        SnapshotTransfer download = replica.core.snapshotDownload();
+        if (download != null) {
+            transfers.add(download);
+        }
+        return transfers;
     }
 
     /** Reports rejected appends to the core, which resends them. */

@@ -3,29 +3,23 @@ package dev.lockstep.raft.runtime.snapshot;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.core.event.SnapshotTask;
-import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
-import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.SnapshotStore;
-import java.io.FileNotFoundException;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads outgoing snapshot chunks on the read loop, and stores and verifies incoming ones on the
- * receive loop. Neither uses a snapshot loop, so a slow local snapshot cannot delay another group's
- * transfer. Called on the core loop.
+ * Stores and verifies incoming snapshot chunks on the receive loop. It uses no snapshot loop, so a
+ * slow local snapshot cannot delay another group's transfer. Called on the core loop.
  */
 final class ChunkTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(ChunkTransfer.class);
@@ -35,7 +29,6 @@ final class ChunkTransfer {
     private final GroupLogger log;
     private final SnapshotStore store;
     private final Executor receiveLoop;
-    private final Executor readLoop;
 
     private volatile boolean ended;
 
@@ -47,47 +40,12 @@ final class ChunkTransfer {
             SnapshotOwner replica,
             GroupLogger log,
             SnapshotStore store,
-            Executor receiveLoop,
-            Executor readLoop) {
+            Executor receiveLoop) {
         this.group = group;
         this.replica = replica;
         this.log = log;
         this.store = store;
         this.receiveLoop = receiveLoop;
-        this.readLoop = readLoop;
-    }
-
-    void sendChunk(SnapshotTask.SendChunk task) {
-        readLoop.execute(
-                () -> {
-                    SnapshotChunk chunk = read(task);
-                    replica.post(() -> replica.sendChunk(task.to(), chunk));
-                });
-    }
-
-    private SnapshotChunk read(SnapshotTask.SendChunk task) {
-        try {
-            SnapshotId id = find(task.position());
-            if (id != null && (task.wanted() == null || task.wanted().equals(id))) {
-                Payload bytes = store.read(group, id, task.offset(), task.maxBytes());
-                return new SnapshotChunk(id, task.offset(), bytes);
-            }
-        } catch (FileNotFoundException e) {
-            LOG.debug("{}: a snapshot was deleted before it could be sent", group, e);
-        } catch (IOException | RuntimeException e) {
-            log.warn(LOG, "{}: could not send the snapshot at {}", group, task.position(), e);
-        }
-        return SnapshotChunk.NONE;
-    }
-
-    private @Nullable SnapshotId find(LogPosition position) throws IOException {
-        List<SnapshotId> all = store.list(group);
-        for (SnapshotId id : all) {
-            if (id.position().equals(position)) {
-                return id;
-            }
-        }
-        return null;
     }
 
     void storeChunk(SnapshotTask.StoreChunk task) {

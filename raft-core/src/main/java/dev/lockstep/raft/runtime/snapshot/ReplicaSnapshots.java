@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a core's snapshot tasks: takes, restores and deletes snapshots, and delegates transfers to
- * {@link ChunkTransfer}. Called on the core loop. State is captured and restored on the apply
- * thread, and written on the group's snapshot loop.
+ * {@link ChunkReader} and {@link ChunkTransfer}. Called on the core loop. State is captured and
+ * restored on the apply thread, and written on the group's snapshot loop.
  */
 public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaSnapshots.class);
@@ -40,9 +40,14 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final SnapshotStore store;
     private final Executor writeLoop;
     private final ChunkTransfer chunks;
+    private final ChunkReader reader;
     private final RaftListener listener;
     private final SnapshotWaiters waiters = new SnapshotWaiters();
     private long newest;
+
+    /** The highest index of a snapshot that was lost and not replaced, or -1. */
+    private long lostIndex = -1;
+
     private volatile boolean ended;
 
     public ReplicaSnapshots(
@@ -61,9 +66,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.applier = applier;
         this.store = store;
         this.writeLoop = writeLoop;
-        this.chunks =
-                new ChunkTransfer(
-                        group, replica, log, store, receiveLoop::execute, readLoop::execute);
+        Executor receiving = receiveLoop::execute;
+        this.chunks = new ChunkTransfer(group, replica, log, store, receiving);
+        this.reader =
+                new ChunkReader(group, replica, store, readLoop::execute, receiving, this::lost);
         this.listener = listener;
     }
 
@@ -122,16 +128,40 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     /** Requests a snapshot that covers the given applied index. */
     public void request(long index, Waiter<Long> waiter) {
         waiters.add(index, waiter);
-        waiters.reached(newest);
+        if (newest > 0 && index <= newest) {
+            reader.checkPresent(newest, this::serveWaiters);
+        } else {
+            serveWaiters();
+        }
+    }
+
+    private void serveWaiters() {
+        if (newest != lostIndex) {
+            waiters.reached(newest);
+        }
         if (!waiters.isEmpty()) {
             replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
         }
+    }
+
+    private void lost(long index, Exception cause) {
+        if (index > lostIndex && !ended) { // every request in a peer's window reports it
+            lostIndex = index;
+            log.warn(
+                    LOG,
+                    "{}: the snapshot at index {} is missing or corrupt ({}). The running state is intact, and a new snapshot replaces it; a leader that cannot take one hands over. Check the disk, and that nothing else changes the data directory",
+                    group,
+                    index,
+                    Throwables.text(cause));
+        }
+        replica.step(new Event.Snapshots(new SnapshotEvent.Lost(index)));
     }
 
     /** Fails the waiters and cancels queued work, because the replica has closed or halted. */
     public void failAll(NotDone cause) {
         ended = true;
         chunks.close();
+        reader.close();
         waiters.failAll(cause);
     }
 
@@ -209,10 +239,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     private void reached(long index) {
         newest = Math.max(newest, index);
-        waiters.reached(newest);
-        if (!waiters.isEmpty()) { // requested while an earlier snapshot was being taken
-            replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
+        if (index >= lostIndex) {
+            lostIndex = -1;
         }
+        serveWaiters(); // some may have been added while this snapshot was being taken
     }
 
     private void failed(SnapshotMeta meta, Throwable cause) {
@@ -266,7 +296,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     @Override
     public void sendChunk(SnapshotTask.SendChunk task) {
-        chunks.sendChunk(task);
+        reader.send(task);
     }
 
     @Override

@@ -213,8 +213,10 @@ final class SnapshotCatalog {
             try {
                 disk.delete(name);
             } catch (IOException e) {
-                names.add(name);
-                throw e;
+                if (!(e instanceof NoSuchFileException)) { // otherwise something else deleted it
+                    names.add(name);
+                    throw e;
+                }
             }
         }
     }

@@ -13,7 +13,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
@@ -43,9 +43,8 @@ final class RaftCommands {
     private static Step status(ClientSession session) {
         RaftGroup group = session.serverContext().group();
         GroupStatus status = group.status();
-        // Only a leader's report adds information, and a replica that is still opening would delay
-        // the reply.
-        return status.role() == Role.LEADER
+        // A replica without a leader may still be opening, which would delay its report.
+        return status.leader() != null
                 ? deferred(() -> group.report().thenApply(RaftCommands::describe))
                 : new Step.Immediate(describe(new GroupReport(status, List.of())));
     }
@@ -67,6 +66,21 @@ final class RaftCommands {
                 fields,
                 "peers",
                 new Reply.Array(report.peers().stream().map(RaftCommands::describe).toList()));
+        List<Reply> transfers =
+                report.snapshotTransfers().stream().map(RaftCommands::describe).toList();
+        if (!transfers.isEmpty()) {
+            field(fields, "snapshot-transfers", new Reply.Array(transfers));
+        }
+        return new Reply.Array(fields);
+    }
+
+    private static Reply describe(SnapshotTransfer transfer) {
+        List<Reply> fields = new ArrayList<>();
+        field(fields, "from", Reply.bulk(transfer.from().value()));
+        field(fields, "to", Reply.bulk(transfer.to().value()));
+        field(fields, "index", Reply.of(transfer.index()));
+        field(fields, "transferred-bytes", Reply.of(transfer.transferredBytes()));
+        field(fields, "total-bytes", Reply.of(transfer.totalBytes()));
         return new Reply.Array(fields);
     }
 

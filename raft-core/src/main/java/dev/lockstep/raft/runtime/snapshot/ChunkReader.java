@@ -1,0 +1,186 @@
+package dev.lockstep.raft.runtime.snapshot;
+
+import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.spi.SnapshotReader;
+import dev.lockstep.raft.spi.SnapshotStore;
+import java.io.EOFException;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads outgoing snapshot chunks on the read loop, and reports snapshots that are missing,
+ * truncated or corrupt. Called on the core loop.
+ *
+ * <p>A receiver does not report corruption: it starts again. A file is therefore verified before it
+ * is sent to the same peer a second time.
+ */
+final class ChunkReader {
+    private static final int VERIFY_STEP_BYTES = 256 << 10;
+
+    private final GroupId group;
+    private final SnapshotOwner replica;
+    private final SnapshotStore store;
+    private final Executor readLoop;
+    private final Executor verifyLoop;
+    private final BiConsumer<Long, Exception> onLost;
+
+    /** The file whose end was last sent to each peer. Confined to the read loop. */
+    private final Map<ReplicaId, SnapshotId> completed = new HashMap<>();
+
+    private volatile boolean verifying;
+    private volatile boolean ended;
+
+    /** Creates a reader that passes a lost snapshot's index to {@code onLost} on the core loop. */
+    ChunkReader(
+            GroupId group,
+            SnapshotOwner replica,
+            SnapshotStore store,
+            Executor readLoop,
+            Executor verifyLoop,
+            BiConsumer<Long, Exception> onLost) {
+        this.group = group;
+        this.replica = replica;
+        this.store = store;
+        this.readLoop = readLoop;
+        this.verifyLoop = verifyLoop;
+        this.onLost = onLost;
+    }
+
+    void send(SnapshotTask.SendChunk task) {
+        readLoop.execute(() -> serve(task));
+    }
+
+    /** Reports the snapshot if it is missing or truncated, and then continues on the core loop. */
+    void checkPresent(long index, Runnable then) {
+        readLoop.execute(
+                () -> {
+                    try {
+                        SnapshotId id = find(index);
+                        Payload unusedLastByte = read(id, id.bytes() - 1, 1);
+                    } catch (IOException | RuntimeException e) {
+                        replica.post(() -> onLost.accept(index, e));
+                    } finally {
+                        replica.post(then);
+                    }
+                });
+    }
+
+    /** Cancels a verification, because the replica has closed or halted. */
+    void close() {
+        ended = true;
+    }
+
+    private void serve(SnapshotTask.SendChunk task) {
+        try {
+            SnapshotId id = find(task.position().index());
+            if (task.wanted() != null && !task.wanted().equals(id)) {
+                respond(task, SnapshotChunk.NONE);
+            } else if (task.offset() > 0 || !id.equals(completed.get(task.to()))) {
+                Payload bytes = read(id, task.offset(), task.maxBytes());
+                if (task.offset() + bytes.size() == id.bytes()) {
+                    completed.put(task.to(), id);
+                }
+                respond(task, new SnapshotChunk(id, task.offset(), bytes));
+            } else if (!verifying) { // otherwise the peer repeats its request
+                Verification verification = new Verification(task, id, store.open(group, id));
+                verifying = true;
+                verifyLoop.execute(verification);
+            }
+        } catch (IOException | RuntimeException e) {
+            lost(task, e);
+        }
+    }
+
+    private SnapshotId find(long index) throws IOException {
+        for (SnapshotId id : store.list(group)) {
+            if (id.position().index() == index) {
+                return id;
+            }
+        }
+        throw new FileNotFoundException("the snapshot store no longer lists it");
+    }
+
+    private Payload read(SnapshotId id, long offset, int maxBytes) throws IOException {
+        Payload bytes = store.read(group, id, offset, maxBytes);
+        if (bytes.size() == 0) {
+            throw new EOFException(
+                    "it is truncated: no data at offset " + offset + " of " + id.bytes());
+        }
+        return bytes;
+    }
+
+    private void respond(SnapshotTask.SendChunk task, SnapshotChunk chunk) {
+        replica.post(() -> replica.sendChunk(task.to(), chunk));
+    }
+
+    private void lost(SnapshotTask.SendChunk task, Exception cause) {
+        replica.post(() -> onLost.accept(task.position().index(), cause));
+        respond(task, SnapshotChunk.NONE);
+    }
+
+    /**
+     * Verifies a file in steps, so that other groups can use the loop, and then serves the peer.
+     */
+    private final class Verification implements Runnable {
+        private final SnapshotTask.SendChunk task;
+        private final SnapshotId id;
+        private final InputStream file;
+        private @Nullable SnapshotReader reader;
+
+        Verification(SnapshotTask.SendChunk task, SnapshotId id, InputStream file) {
+            this.task = task;
+            this.id = id;
+            this.file = file;
+        }
+
+        @Override
+        public void run() {
+            try {
+                stepOrClose();
+            } catch (IOException | RuntimeException e) {
+                lost(task, e);
+            }
+        }
+
+        private void stepOrClose() throws IOException {
+            boolean continues = false;
+            try {
+                continues = !ended && step();
+            } finally {
+                if (!continues) {
+                    verifying = false;
+                    file.close();
+                }
+            }
+        }
+
+        /** Returns whether another step has been scheduled. */
+        private boolean step() throws IOException {
+            if (reader == null) {
+                reader = new SnapshotReader(file, "snapshot " + id);
+            }
+            if (!reader.readOn(VERIFY_STEP_BYTES)) {
+                verifyLoop.execute(this);
+                return true;
+            }
+            reader.finishAs(group, id);
+            readLoop.execute(
+                    () -> {
+                        completed.remove(task.to());
+                        serve(task);
+                    });
+            return false;
+        }
+    }
+}
