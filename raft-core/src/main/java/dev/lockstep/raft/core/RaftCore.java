@@ -138,6 +138,8 @@ public final class RaftCore {
         } else if (event instanceof Event.Applied applied) {
             state.commits.applied(applied.index());
             storage.evict();
+        } else if (event instanceof Event.Applying) {
+            state.health.machine.progressed(state.env.now());
         } else if (event instanceof Event.Loaded loaded) {
             storage.onLoaded(loaded);
         } else if (event instanceof Event.Damaged damaged) {
@@ -289,6 +291,10 @@ public final class RaftCore {
 
     public LogPosition last() {
         return state.log.last();
+    }
+
+    public long lastIndex() {
+        return state.log.lastIndex();
     }
 
     public long commitIndex() {

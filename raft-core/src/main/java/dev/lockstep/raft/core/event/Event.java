@@ -118,6 +118,9 @@ public sealed interface Event {
     /** The state machine has applied everything up to this index. */
     record Applied(long index) implements Event {}
 
+    /** The state machine has not finished its batch, but is busy rather than stuck. */
+    record Applying() implements Event {}
+
     /** A snapshot event occurred. */
     record Snapshots(SnapshotEvent news) implements Event {}
 

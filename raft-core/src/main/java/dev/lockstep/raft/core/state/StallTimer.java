@@ -19,6 +19,11 @@ public final class StallTimer {
         sinceNanos = nowNanos;
     }
 
+    /** Records progress within a request. */
+    public void progressed(long nowNanos) {
+        sinceNanos = nowNanos;
+    }
+
     /** Restarts the idle time. */
     public void resetIdleTime(long nowNanos) {
         lastNanos = nowNanos;

@@ -45,6 +45,7 @@ public final class Applier {
     private final @Nullable DurableMachineState durable;
 
     private final Executor applyQueue;
+    private final ApplyLoad load;
     private final LongConsumer applied;
     private final Consumer<Fault> failed;
     private final Consumer<StateHash> hashed;
@@ -56,6 +57,9 @@ public final class Applier {
 
     /** The entry being applied. */
     private @Nullable Entry current;
+
+    /** Whether that entry has reached the state machine. */
+    private boolean machineRan;
 
     /** Set after a failure. The state machine is not called again. */
     private volatile boolean stopped;
@@ -87,6 +91,7 @@ public final class Applier {
             StateMachine machine,
             @Nullable DurableMachineState durable,
             Executor applyQueue,
+            ApplyLoad load,
             LongConsumer applied,
             Consumer<Fault> failed,
             Consumer<StateHash> hashed,
@@ -98,6 +103,7 @@ public final class Applier {
         this.durable = durable;
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
         this.applyQueue = applyQueue;
+        this.load = load;
         this.applied = applied;
         this.failed = failed;
         this.hashed = hashed;
@@ -105,7 +111,14 @@ public final class Applier {
         this.metrics = metrics;
         this.queries =
                 new QueryRunner(
-                        group, machine, durable, applyQueue, () -> stopped, () -> appliedIndex);
+                        group,
+                        machine,
+                        durable,
+                        applyQueue,
+                        clock,
+                        load,
+                        () -> stopped,
+                        () -> appliedIndex);
     }
 
     public QueryRunner queries() {
@@ -151,6 +164,8 @@ public final class Applier {
                         return;
                     }
                     CapturedState captured;
+                    load.longStepStarted(clock.nanoTime());
+                    load.capturing(true);
                     try {
                         captured =
                                 new CapturedState(
@@ -158,6 +173,9 @@ public final class Applier {
                     } catch (Throwable e) {
                         failed.accept(e);
                         return;
+                    } finally {
+                        load.capturing(false);
+                        load.progressed(clock.nanoTime());
                     }
                     then.accept(captured);
                 });
@@ -172,7 +190,9 @@ public final class Applier {
         applyQueue.execute(
                 () -> {
                     if (!stopped && !closed) {
+                        load.longStepStarted(clock.nanoTime());
                         restoreNow(store, meta, then);
+                        load.progressed(clock.nanoTime());
                     }
                 });
     }
@@ -259,17 +279,36 @@ public final class Applier {
                     "received entry " + first + ", but expected entry " + nextIndex);
         }
         nextIndex = entries.get(entries.size() - 1).index() + 1;
+        long startNanos = clock.nanoTime();
         for (int i = 0; i < entries.size() && !stopped; i++) {
             applyEntry(entries.get(i), waiting[i]);
+            startNanos = measure(startNanos);
+            load.reached(entries.get(i).index());
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
         }
         if (durable != null && !stopped) {
+            load.longStepStarted(startNanos);
             commit(durable, entries.get(entries.size() - 1).position());
+            long endNanos = clock.nanoTime();
+            load.committed(endNanos - startNanos);
+            load.progressed(endNanos);
         }
         if (!stopped) {
             hasSessions = state.sessions() > 0;
             applied.accept(entries.get(entries.size() - 1).index());
         }
+    }
+
+    /** Records the time of an entry, including its callbacks, and returns when it ended. */
+    private long measure(long startNanos) {
+        long now = clock.nanoTime();
+        if (machineRan) {
+            machineRan = false;
+            load.applied(now - startNanos, now);
+        } else {
+            load.progressed(now);
+        }
+        return now;
     }
 
     private void applyMeasured(
@@ -285,6 +324,7 @@ public final class Applier {
         if (durable != null && durable.holds(entry.index())) {
             return durable.replayResult(entry);
         }
+        machineRan = true;
         Payload answer =
                 orEmpty(
                         machine.apply(
@@ -330,6 +370,7 @@ public final class Applier {
             // A durable state that is already past this entry cannot supply its hash.
             if (entry.kind() == EntryKind.COMPARE_STATE
                     && (durable == null || !durable.holds(entry.index()))) {
+                load.longStepStarted(clock.nanoTime());
                 hashed.accept(state.hash(machine.stateHash()));
             }
         } catch (Throwable e) {

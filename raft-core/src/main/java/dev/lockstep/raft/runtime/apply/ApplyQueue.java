@@ -17,6 +17,11 @@ public final class ApplyQueue implements Executor {
 
     private static final long TURN_NANOS = 2_000_000;
 
+    /** A queue whose turns repeatedly take this long delays other groups noticeably. */
+    private static final long LONG_TURN_NANOS = 20_000_000;
+
+    private static final int LONG_TURNS_WHEN_SLOW = 3;
+
     private final GroupId group;
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
@@ -24,6 +29,7 @@ public final class ApplyQueue implements Executor {
     private final AtomicBoolean isDue = new AtomicBoolean();
 
     private final Clock clock;
+    private final ApplyLoad load = new ApplyLoad();
     private volatile ApplyScheduler scheduler;
 
     /** Not volatile: a thread only compares it with itself, and sees its own writes. */
@@ -35,8 +41,19 @@ public final class ApplyQueue implements Executor {
     /** The value of {@link #turns} at the last check. */
     private volatile int seen;
 
-    /** Consecutive checks, after the first, that found the same turn running. */
+    /** Consecutive checks, after the first, that found the same turn without progress. */
     private volatile int slowChecks;
+
+    /** The number of commands applied at the last check. */
+    private long seenCommands;
+
+    /** The number of consecutive long turns. */
+    private volatile int longTurns;
+
+    /** When the queue was scheduled, and the scheduler's count of turns at that time. */
+    private long dueNanos;
+
+    private int dueTurn;
 
     ApplyQueue(GroupId group, ApplyScheduler scheduler, Clock clock) {
         this.group = group;
@@ -52,6 +69,9 @@ public final class ApplyQueue implements Executor {
 
     private void schedule() {
         if (!isDue.get() && isDue.compareAndSet(false, true)) {
+            dueNanos = clock.nanoTime();
+            dueTurn = scheduler.turns();
+            load.longStepStarted(dueNanos);
             scheduler.add(this);
         }
     }
@@ -63,16 +83,20 @@ public final class ApplyQueue implements Executor {
         runner = Thread.currentThread();
         try {
             long begunNanos = clock.nanoTime();
+            long tookNanos = 0;
+            load.turnStarted(begunNanos - dueNanos, scheduler.turns() - dueTurn, begunNanos);
             for (int i = 0; i < MAX_TASKS_PER_TURN; i++) {
                 Runnable task = tasks.poll();
                 if (task == null) {
                     break;
                 }
                 task.run();
-                if (clock.nanoTime() - begunNanos >= TURN_NANOS) {
+                tookNanos = clock.nanoTime() - begunNanos;
+                if (tookNanos >= TURN_NANOS) {
                     break;
                 }
             }
+            longTurns = tookNanos < LONG_TURN_NANOS ? 0 : longTurns + 1;
         } finally {
             runner = null;
             turns = turn + 1;
@@ -84,17 +108,29 @@ public final class ApplyQueue implements Executor {
     }
 
     /**
-     * Returns whether the same turn has been running since the last check. Called by one thread.
+     * Returns whether the same turn has been running since the last check, or the running turn
+     * follows several long ones. Called by one thread.
      */
     boolean checkSlow() {
         int now = turns;
         boolean isSame = now % 2 != 0 && now == seen;
-        slowChecks = isSame ? slowChecks + 1 : 0;
+        long commands = load.commands();
+        boolean isBusy = commands != seenCommands || load.isBusyCapturing(clock.nanoTime());
+        slowChecks = isSame && !isBusy ? slowChecks + 1 : 0;
+        seenCommands = commands;
         seen = now;
-        return isSame;
+        return isSame || (now % 2 != 0 && longTurns >= LONG_TURNS_WHEN_SLOW);
     }
 
-    /** Returns how many check intervals the current turn has lasted. */
+    boolean hadLongTurn() {
+        return longTurns > 0;
+    }
+
+    public ApplyLoad load() {
+        return load;
+    }
+
+    /** Returns how many check intervals the current turn has made no progress. */
     int slowChecks() {
         return turns == seen ? slowChecks : 0;
     }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the apply queues of several groups in turn on one loop. Thread-safe. */
@@ -12,6 +13,7 @@ public final class ApplyScheduler {
 
     private final ConcurrentLinkedQueue<ApplyQueue> due = new ConcurrentLinkedQueue<>();
     private volatile Worker worker;
+    private final AtomicInteger turns = new AtomicInteger();
 
     /** The slow queue that is blocking others, or null. */
     private volatile @Nullable ApplyQueue blockedBy;
@@ -45,6 +47,10 @@ public final class ApplyScheduler {
                     }
                     running = next;
                     next.run();
+                    turns.incrementAndGet();
+                    if (next.hadLongTurn()) {
+                        break; // so that a busy loop answers its stall probe
+                    }
                 }
             } finally {
                 running = null;
@@ -63,6 +69,11 @@ public final class ApplyScheduler {
     void add(ApplyQueue queue) {
         due.add(queue);
         worker.schedule();
+    }
+
+    /** Returns the number of completed turns, which may overflow. */
+    int turns() {
+        return turns.get();
     }
 
     public EventLoop loop() {

@@ -7,6 +7,7 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -20,6 +21,7 @@ public final class QueryRunner {
     private final StateMachine machine;
     private final @Nullable DurableMachineState durable;
     private final Executor applyQueue;
+    private final QueryBacklog backlog;
     private final BooleanSupplier stopped;
     private final LongSupplier appliedIndex;
 
@@ -28,6 +30,8 @@ public final class QueryRunner {
             StateMachine machine,
             @Nullable DurableMachineState durable,
             Executor applyQueue,
+            Clock clock,
+            ApplyLoad load,
             BooleanSupplier stopped,
             LongSupplier appliedIndex) {
         this.group = group;
@@ -36,26 +40,17 @@ public final class QueryRunner {
         this.applyQueue = applyQueue;
         this.stopped = stopped;
         this.appliedIndex = appliedIndex;
+        this.backlog = new QueryBacklog(applyQueue, clock, load, this::queryNow);
     }
 
     /** Enqueues a query. It is skipped if the read completes first. */
     public void query(PendingRead read) {
         if (read.retain()) {
-            applyQueue.execute(
-                    () -> {
-                        try {
-                            queryNow(read);
-                        } finally {
-                            read.release();
-                        }
-                    });
+            applyQueue.execute(() -> backlog.submit(read));
         }
     }
 
     private void queryNow(PendingRead read) {
-        if (read.isDone()) {
-            return;
-        }
         if (stopped.getAsBoolean()) {
             read.fail(
                     new NotDone(

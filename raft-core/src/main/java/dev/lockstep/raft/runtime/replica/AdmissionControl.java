@@ -53,6 +53,9 @@ final class AdmissionControl {
     /** The retry hint from the last remote rejection. */
     private volatile Duration leadersHint = Duration.ZERO;
 
+    /** The local leader's last rejection for waiting time, or null once its queue has drained. */
+    private volatile @Nullable CachedRefusal queueFull;
+
     private record CachedRefusal(Overloaded cause, long atNanos) {}
 
     AdmissionControl(
@@ -75,6 +78,12 @@ final class AdmissionControl {
      * until it completes, and {@link #taken} or {@link #withdrawn} must follow.
      */
     @Nullable Overloaded admitProposal(long weight) {
+        CachedRefusal full = queueFull;
+        if (full != null
+                && host.clock().nanoTime() - full.atNanos()
+                        < full.cause().retryAfter().toNanos() / LEADER_RETRY_DIVISOR) {
+            return full.cause();
+        }
         if (isKnownToBeRefused(weight) || isCacheOverfull()) {
             return refusal();
         }
@@ -128,6 +137,14 @@ final class AdmissionControl {
         }
         long waiting = pendingBytes.get();
         drainRate.update(acceptedBytes.sum() - waiting - refusedBytes, waiting, nowNanos);
+    }
+
+    /**
+     * Repeats the local leader's rejection for as long as a follower would, or until it is called
+     * with null. Called on the core loop.
+     */
+    void queueFull(@Nullable Overloaded cause) {
+        queueFull = cause == null ? null : new CachedRefusal(cause, host.clock().nanoTime());
     }
 
     /** Records a remote leader's overload rejection and retry hint. Called on the core loop. */

@@ -3,7 +3,6 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
-import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -19,6 +18,7 @@ import dev.lockstep.raft.runtime.admin.AdminCoordinator;
 import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
+import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -64,6 +64,7 @@ public final class Replica implements SnapshotOwner {
     final EntryLoader loader;
     final Applier applier;
     final Proposals proposals;
+    final ProposalGate gate;
     final ApplyTracker applyTracker;
     final GroupHandle handle;
     final Reads reads;
@@ -87,6 +88,7 @@ public final class Replica implements SnapshotOwner {
     private final DeadlineTimer timer;
     private final TimerBarrier timerBarrier;
     private long drainNanos;
+    private long nextBusyReportNanos = Long.MIN_VALUE;
 
     /** Null if metrics are disabled. */
     final @Nullable ReplicaMeter meter;
@@ -165,6 +167,15 @@ public final class Replica implements SnapshotOwner {
                         handle.admission()::retryHint,
                         handle.pendingBytes(),
                         handle::nextId);
+        this.gate =
+                new ProposalGate(
+                        core,
+                        options,
+                        handle.applyQueue().load(),
+                        proposals,
+                        this::step,
+                        replies::to,
+                        handle.admission()::queueFull);
         this.applyTracker =
                 new ApplyTracker(
                         core,
@@ -182,6 +193,7 @@ public final class Replica implements SnapshotOwner {
                         machine,
                         durable,
                         handle.applyQueue(),
+                        handle.applyQueue().load(),
                         applyTracker::reached,
                         fault -> turn.post(() -> fail(fault)),
                         hash -> turn.post(() -> step(new Event.Hashed(hash))),
@@ -243,11 +255,12 @@ public final class Replica implements SnapshotOwner {
     }
 
     /**
-     * Returns whether an appended proposal, a membership change or a reply to a connected peer is
-     * still pending.
+     * Returns whether a held or appended proposal, a membership change or a reply to a connected
+     * peer is still pending.
      */
     boolean hasPendingResults() {
-        return replies.hasPending()
+        return gate.isHolding()
+                || replies.hasPending()
                 || proposals.hasAdmitted()
                 || applyTracker.hasPendingResults()
                 || admin.hasChangeInFlight();
@@ -397,6 +410,8 @@ public final class Replica implements SnapshotOwner {
         long now = host.clock().nanoTime();
         drainNanos = now;
         messages.reportUnsent();
+        reportBusy(now);
+        gate.update(now);
         expire(now);
         followLogTime(now);
         runEffects(() -> offer(now));
@@ -462,6 +477,17 @@ public final class Replica implements SnapshotOwner {
         return replyGrace.extend(core.leader(), proposals.replyDeadlineNanos());
     }
 
+    /** Keeps a leader whose state machine is merely slow from transferring leadership. */
+    private void reportBusy(long now) {
+        if (core.role() == Role.LEADER
+                && core.appliedIndex() < core.commitIndex()
+                && now >= nextBusyReportNanos
+                && handle.applyQueue().load().isBusy(now)) {
+            nextBusyReportNanos = now + options.heartbeatInterval().toNanos() / 2;
+            step(new Event.Applying());
+        }
+    }
+
     private void expire(long now) {
         if (proposals.replyDeadlineNanos() <= now) {
             replyGrace.update(core.leader(), slowLinks(now), proposals.replyDeadlineNanos(), now);
@@ -485,13 +511,7 @@ public final class Replica implements SnapshotOwner {
         }
         proposals.resume(now);
         if (now >= proposals.holdUntilNanos()) {
-            proposals.offerAll(
-                    proposal ->
-                            step(
-                                    new Event.Propose(
-                                            Ticket.local(proposal.id()),
-                                            proposal.kind,
-                                            proposal.payload())));
+            gate.offer(now);
         }
         if (effects.role() != Role.LEADER) {
             long timeout = options.electionTimeout().toNanos() / 2;
@@ -531,7 +551,9 @@ public final class Replica implements SnapshotOwner {
         if (isLed && proposals.resumeNanos() != Long.MAX_VALUE) {
             deadline = Math.min(deadline, Math.max(proposals.resumeNanos(), effects.retryNanos()));
         }
-        if (isLed && proposals.isWaiting()) {
+        if (gate.isHolding()) {
+            deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
+        } else if (isLed && proposals.isWaiting()) {
             long offerNanos = Math.max(effects.retryNanos(), proposals.holdUntilNanos());
             deadline = Math.min(deadline, Math.max(offerNanos, now + 1));
         }
@@ -593,6 +615,7 @@ public final class Replica implements SnapshotOwner {
     /** Fails all pending requests except the reads on the apply queue. */
     private void failWaiting(NotDone why) {
         copies.failAll(why);
+        gate.returnForwards();
         proposals.failAll(why);
         reads.failWaiting(read -> read.fail(why));
         snapshots.failAll(why);

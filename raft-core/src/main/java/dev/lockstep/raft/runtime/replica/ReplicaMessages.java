@@ -86,6 +86,9 @@ final class ReplicaMessages {
         } else if (message instanceof ForwardProposal forward
                 && replica.handle.admission().isCacheOverfull()) {
             replica.replies.to(from, forward.id()).notDone(replica.proposals.overloaded());
+        } else if (message instanceof ForwardProposal forward
+                && replica.gate.intercept(from, forward, replica.host.clock().nanoTime())) {
+            replica.turn.schedule();
         } else if (message instanceof ProposalReply reply
                 && (replica.admin.replied(from, reply) || replica.copies.replied(reply))) {
             replica.turn.schedule();

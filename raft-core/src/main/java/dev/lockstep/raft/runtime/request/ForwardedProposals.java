@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.request;
 
-import java.util.function.Predicate;
 import dev.lockstep.raft.model.ReplicaId;
 import java.time.Duration;
 import java.util.Comparator;
@@ -9,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,12 +86,21 @@ final class ForwardedProposals {
 
     /** Returns the highest sequence number that awaits a reply, or 0. */
     long lastSequence() {
-        return awaited.values().stream().mapToLong(sent -> sent.proposal().sequence).max().orElse(0);
+        return awaited.values().stream()
+                .mapToLong(sent -> sent.proposal().sequence)
+                .max()
+                .orElse(0);
     }
 
     /** Returns the proposal that used this ID for an earlier attempt, or null. */
     @Nullable Proposal triedAs(long id) {
         return earlier.get(id);
+    }
+
+    /** Records that an earlier attempt had no effect. If none had, the proposal can be rejected. */
+    void rejected(Proposal proposal, long id) {
+        earlier.remove(id);
+        proposal.retried = proposal.earlierIds().stream().anyMatch(earlier::containsKey);
     }
 
     /** Starts another attempt, while still accepting a reply to the previous one. */

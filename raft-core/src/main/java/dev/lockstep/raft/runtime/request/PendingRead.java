@@ -16,8 +16,8 @@ public final class PendingRead {
     /** The query, or null for a barrier that only waits for the state machine. */
     public final @Nullable Payload query;
 
-    final long begunNanos;
-    final long deadlineNanos;
+    public final long begunNanos;
+    public final long deadlineNanos;
 
     /** The lease to recheck before delivering the result, or null. */
     private @Nullable LeaseCheck check;

@@ -1,13 +1,10 @@
 package dev.lockstep.raft.runtime.request;
 
-import java.util.Objects;
-import dev.lockstep.raft.model.NodeId;
-import java.util.function.Predicate;
-import java.util.Comparator;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
@@ -16,9 +13,12 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -103,33 +103,65 @@ public final class Proposals {
 
     /** Offers all waiting proposals to the core, whose effects answer them in the same order. */
     public void offerAll(Consumer<Proposal> core) {
+        prepareOffers();
+        while (!waiting.isEmpty()) {
+            offerFirst(core);
+        }
+    }
+
+    /** Must precede a series of calls to {@link #offerFirst}. */
+    public void prepareOffers() {
         order.release();
         if (requeued) {
             restoreOrder();
         }
-        for (Proposal proposal = waiting.pollFirst();
-                proposal != null;
-                proposal = waiting.pollFirst()) {
-            if (!proposal.finished) {
-                offered.addLast(proposal);
-                core.accept(proposal);
-            }
+    }
+
+    public void offerFirst(Consumer<Proposal> core) {
+        Proposal proposal = waiting.removeFirst();
+        if (!proposal.finished) {
+            offered.addLast(proposal);
+            core.accept(proposal);
         }
+    }
+
+    public void rejectFirst(Overloaded cause, long nowNanos) {
+        rejectOrPostpone(waiting.removeFirst(), cause, nowNanos);
+    }
+
+    public void rejectLast(Overloaded cause, long nowNanos) {
+        rejectOrPostpone(waiting.removeLast(), cause, nowNanos);
+    }
+
+    public int waitingCount() {
+        return waiting.size();
+    }
+
+    public long firstWaitingDeadlineNanos() {
+        return waiting.isEmpty() ? Long.MAX_VALUE : waiting.getFirst().deadlineNanos;
+    }
+
+    public long lastWaitingDeadlineNanos() {
+        return waiting.isEmpty() ? Long.MIN_VALUE : waiting.getLast().deadlineNanos;
     }
 
     /** Sorts the waiting proposals, and fails those that can no longer be applied in order. */
     private void restoreOrder() {
         requeued = false;
         long latest = Math.max(order.appendedSequence(), forwarded.lastSequence());
-        List<Proposal> sorted = waiting.stream().sorted(Comparator.comparingLong(each -> each.sequence)).toList();
+        List<Proposal> sorted =
+                waiting.stream().sorted(Comparator.comparingLong(each -> each.sequence)).toList();
         waiting.clear();
         for (Proposal proposal : sorted) {
             if (proposal.retryable || proposal.sequence > latest) {
                 waiting.addLast(proposal);
             } else {
-                finish(proposal, new NotDone(NotDone.Reason.NO_LEADER,
-                    "leadership was changing, and a later command overtook this one;"
-                    + " nothing was done. It is safe to retry"));
+                finish(
+                        proposal,
+                        new NotDone(
+                                NotDone.Reason.NO_LEADER,
+                                "leadership was changing, and a later command overtook this one;"
+                                        + " nothing was done. It is safe to retry"));
             }
         }
     }
@@ -153,8 +185,10 @@ public final class Proposals {
      * Holds proposals briefly if a former leader may still return earlier ones. A leader that has
      * crashed is disconnected, and does not delay the failover.
      */
-    public void awaitFormerLeader(@Nullable ReplicaId leader, long term, Predicate<NodeId> connected, long nowNanos) {
-        if (forwarded.awaits(sent -> !sent.isFor(leader, term) && connected.test(sent.leader().node()))) {
+    public void awaitFormerLeader(
+            @Nullable ReplicaId leader, long term, Predicate<NodeId> connected, long nowNanos) {
+        if (forwarded.awaits(
+                sent -> !sent.isFor(leader, term) && connected.test(sent.leader().node()))) {
             order.holdUntil(nowNanos + holdNanos / 2); // shorter, because it may be frozen
         }
     }
@@ -287,10 +321,15 @@ public final class Proposals {
                 done(tried, reply, completionLoop);
                 waiting.remove(tried);
                 postponed.remove(tried);
+            } else if (tried != null
+                    && (reply.outcome() == ProposalReply.Outcome.OVERLOADED
+                            || reply.outcome() == ProposalReply.Outcome.NOT_LEADER)) {
+                forwarded.rejected(tried, reply.id());
             }
             return false;
         }
-        if (reply.outcome() == ProposalReply.Outcome.NOT_LEADER || nowNanos < order.holdUntilNanos()) {
+        if (reply.outcome() == ProposalReply.Outcome.NOT_LEADER
+                || nowNanos < order.holdUntilNanos()) {
             order.holdUntil(nowNanos + holdNanos);
         }
         switch (reply.outcome()) {
@@ -321,8 +360,13 @@ public final class Proposals {
         order.mayBeAppended(proposal);
         long oldest = Objects.requireNonNullElse(unfinished.oldest(), proposal).sequence;
         if (!proposal.retryable && !order.trySucceed(proposal.sequence, reply.index(), oldest)) {
-            finish(proposal, new OutcomeUnknown("the command took effect at index " + reply.index()
-                + ", but out of order, because the network reordered it;" + " do not retry it"));
+            finish(
+                    proposal,
+                    new OutcomeUnknown(
+                            "the command took effect at index "
+                                    + reply.index()
+                                    + ", but out of order, because the network reordered it;"
+                                    + " do not retry it"));
             return;
         }
         end(proposal);

@@ -69,6 +69,7 @@ class ApplierTest {
                 new Noting(),
                 null,
                 loop::execute,
+                new ApplyLoad(),
                 applied::add,
                 failed,
                 hashes::add,

@@ -1,0 +1,120 @@
+package dev.lockstep.raft.runtime.apply;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Measures a group's state machine: what its commands cost, and whether it is busy or stuck. The
+ * group's apply queue updates it; any thread may read it.
+ */
+public final class ApplyLoad {
+    /** How long a call may take, beyond twice the usual cost, before it counts as a stall. */
+    private static final long CALL_GRACE_NANOS = 2_000_000_000L;
+
+    /** The same for a snapshot, restore, commit or state hash, and for a wait for the thread. */
+    private static final long LONG_GRACE_NANOS = 8_000_000_000L;
+
+    private final CostEstimate cost = new CostEstimate();
+
+    // Written for every command, so without a fence.
+    private final AtomicLong busyUntilNanos = new AtomicLong();
+    private final AtomicLong index = new AtomicLong();
+    private final AtomicLong commands = new AtomicLong();
+    private final AtomicLong spentNanos = new AtomicLong();
+
+    private volatile long commitNanos;
+    private volatile boolean capturing;
+
+    /** Time that other groups had the thread, and that is not yet charged to commands. */
+    private long waitedNanos;
+
+    private int competitors;
+
+    /** Time that slow queries had the thread, and that is not yet charged to commands. */
+    private long queriedNanos;
+
+    /** Records that a call has ended or is about to start. */
+    void progressed(long nowNanos) {
+        busyUntilNanos.lazySet(nowNanos + CALL_GRACE_NANOS + 2 * cost.nanos(nowNanos));
+    }
+
+    /** Records the start of a step that may take seconds. */
+    void longStepStarted(long nowNanos) {
+        busyUntilNanos.lazySet(nowNanos + LONG_GRACE_NANOS);
+    }
+
+    void capturing(boolean now) {
+        capturing = now;
+    }
+
+    /** Records that the group has the thread, after waiting for that many turns of other groups. */
+    void turnStarted(long waitNanos, int otherTurns, long nowNanos) {
+        waitedNanos = Math.max(0, waitNanos);
+        competitors = Math.max(0, otherTurns);
+        progressed(nowNanos);
+    }
+
+    void queried(long nanos) {
+        queriedNanos = nanos;
+    }
+
+    /**
+     * Records a command. Its cost includes waiting for the thread, but no more than if the thread
+     * were shared evenly, so a slow neighbor does not make a fast state machine look slow.
+     */
+    void applied(long nanos, long nowNanos) {
+        long forGroups = Math.min(waitedNanos, competitors * nanos);
+        long forQueries = Math.min(queriedNanos, nanos);
+        waitedNanos -= forGroups;
+        queriedNanos -= forQueries;
+        long total = nanos + forGroups + forQueries;
+        cost.record(total, nowNanos);
+        spentNanos.lazySet(spentNanos.get() + total);
+        commands.lazySet(commands.get() + 1);
+        progressed(nowNanos);
+    }
+
+    /**
+     * Records a durable state machine's commit. It is left out of {@link #commandNanos}, because a
+     * larger batch may take no longer.
+     */
+    void committed(long nanos) {
+        commitNanos = nanos;
+        spentNanos.lazySet(spentNanos.get() + nanos);
+    }
+
+    /** Returns whether pending work is progressing, or has not yet taken unusually long. */
+    public boolean isBusy(long nowNanos) {
+        return nowNanos - busyUntilNanos.get() < 0;
+    }
+
+    boolean isBusyCapturing(long nowNanos) {
+        return capturing && isBusy(nowNanos);
+    }
+
+    /** Returns a low estimate of the time per command, or 0 if it is unknown. */
+    long commandNanos(long nowNanos) {
+        return cost.nanos(nowNanos);
+    }
+
+    void reached(long entryIndex) {
+        index.lazySet(entryIndex);
+    }
+
+    /** Returns the last index applied. The core learns it only at the end of a batch. */
+    long index() {
+        return index.get();
+    }
+
+    long commands() {
+        return commands.get();
+    }
+
+    /** Returns the total cost of all commands and commits. */
+    long spentNanos() {
+        return spentNanos.get();
+    }
+
+    long lastCommitNanos() {
+        return commitNanos;
+    }
+}

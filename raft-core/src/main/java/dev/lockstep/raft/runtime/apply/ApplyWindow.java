@@ -1,0 +1,112 @@
+package dev.lockstep.raft.runtime.apply;
+
+import java.time.Duration;
+
+/**
+ * Limits the entries that a leader has appended and not yet applied. An appended command can no
+ * longer be rejected, so the log should hold just enough to keep the state machine busy.
+ *
+ * <p>The window is measured in rounds. A round ends when the entries that were in the log at its
+ * start are applied. Like a congestion window, it starts small, grows only while it is used, and
+ * starts again after an idle period, because the next burst may cost more than the last. Confined
+ * to the core loop.
+ */
+final class ApplyWindow {
+    /** One entry is replicated while another is applied. */
+    private static final long MIN_ENTRIES = 2;
+
+    private static final long MIN_INITIAL_ENTRIES = 4;
+
+    /** The cost that the initial window allows for: one second per command, with a margin. */
+    private static final long UNKNOWN_COST_NANOS = 1_250_000_000;
+
+    private static final long GROWTH = 8;
+    private static final long PEAK_EXPIRY_NANOS = 1_000_000_000;
+
+    private final ApplyLoad load;
+    private final long timeoutNanos;
+    private final long initialEntries;
+    private long entries;
+    private boolean full;
+
+    /** The last index of the current round, or 0 between rounds. */
+    private long roundIndex;
+
+    private long roundStartNanos;
+    private long commandsBefore;
+    private long spentBeforeNanos;
+    private boolean roundCommitted;
+
+    /** The most commands in a recent round. */
+    private long peak;
+
+    private long peakNanos;
+    private long costNanos;
+    private long replicationNanos;
+
+    ApplyWindow(ApplyLoad load, Duration proposalTimeout) {
+        this.load = load;
+        this.timeoutNanos = proposalTimeout.toNanos();
+        this.initialEntries = Math.max(MIN_INITIAL_ENTRIES, timeoutNanos / UNKNOWN_COST_NANOS);
+        this.entries = initialEntries;
+    }
+
+    /** Starts a round, unless one is running. */
+    void startRound(long lastIndex, long nowNanos) {
+        if (roundIndex == 0) {
+            roundIndex = lastIndex;
+            roundStartNanos = nowNanos;
+            roundCommitted = false;
+            commandsBefore = load.commands();
+            spentBeforeNanos = load.spentNanos();
+        }
+    }
+
+    /** Discards the round, whose entries another leader may overwrite. */
+    void abandonRound() {
+        roundIndex = 0;
+    }
+
+    void update(long commitIndex, long appliedIndex, long nowNanos) {
+        if (roundIndex != 0 && !roundCommitted && commitIndex >= roundIndex) {
+            roundCommitted = true;
+            replicationNanos = nowNanos - roundStartNanos;
+        }
+        if (roundIndex == 0 && nowNanos - peakNanos > PEAK_EXPIRY_NANOS) {
+            peak = 0;
+        } else if (roundIndex != 0 && appliedIndex >= roundIndex) {
+            endRound(nowNanos);
+        }
+        // Delays that are paid once per batch need a larger window, not a smaller one.
+        long workNanos = timeoutNanos / 40 + 2 * replicationNanos + 4 * load.lastCommitNanos();
+        long byTime = Math.min(workNanos, timeoutNanos / 5) / Math.max(1, commandNanos(nowNanos));
+        long byUse = Math.max(initialEntries, GROWTH * (peak - 1));
+        entries = Math.max(MIN_ENTRIES, Math.min(byTime, byUse));
+    }
+
+    private void endRound(long nowNanos) {
+        roundIndex = 0;
+        long commands = load.commands() - commandsBefore;
+        if (commands > 0) {
+            // Falls gradually, because a short round can miss the expensive commands of a mix.
+            costNanos = Math.max(costNanos / 4, (load.spentNanos() - spentBeforeNanos) / commands);
+        }
+        if (commands >= peak || nowNanos - peakNanos > PEAK_EXPIRY_NANOS) {
+            peak = commands;
+            peakNanos = nowNanos;
+        }
+    }
+
+    /**
+     * Returns whether an entry may be appended. A full window reopens at half, to keep batching.
+     */
+    boolean isOpen(long unapplied) {
+        full = full ? unapplied > entries / 2 : unapplied >= entries;
+        return !full;
+    }
+
+    /** Returns a high estimate of the time per command, which a single slow command raises. */
+    long commandNanos(long nowNanos) {
+        return Math.max(costNanos, load.commandNanos(nowNanos));
+    }
+}

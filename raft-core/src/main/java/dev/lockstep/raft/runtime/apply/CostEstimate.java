@@ -1,0 +1,56 @@
+package dev.lockstep.raft.runtime.apply;
+
+/**
+ * Estimates the time that one call to a state machine takes. Requests are rejected on this
+ * estimate, so it errs low: it is the lowest mean of three consecutive samples, which a pause or a
+ * single slow call cannot raise. One thread at a time updates it; any thread may read it.
+ */
+final class CostEstimate {
+    private static final int SAMPLES = 3;
+    private static final long SAMPLE_NANOS = 60_000_000;
+    private static final long MIN_CALLS_TO_END_EARLY = 16;
+
+    /** An estimate expires this long after the next sample was due. */
+    private static final long EXPIRY_NANOS = 2_000_000_000;
+
+    private long sampleNanos;
+    private long sampleCalls;
+
+    /** Ends a sample early, so that the estimate falls quickly when calls become fast. */
+    private long maxCalls = MIN_CALLS_TO_END_EARLY;
+
+    private long lastMeanNanos;
+    private long earlierMeanNanos;
+
+    /** Counts the first samples of full length. Until there are enough, code may be warming up. */
+    private int fullSamples;
+
+    private volatile long costNanos;
+    private volatile long sampledNanos;
+
+    void record(long callNanos, long nowNanos) {
+        sampleNanos += callNanos;
+        sampleCalls++;
+        if (sampleNanos >= SAMPLE_NANOS) {
+            fullSamples = Math.min(SAMPLES, fullSamples + 1);
+        } else if (sampleCalls < maxCalls) {
+            return;
+        }
+        long mean = sampleNanos / sampleCalls;
+        if (fullSamples == SAMPLES) {
+            costNanos = Math.min(mean, Math.min(lastMeanNanos, earlierMeanNanos));
+            sampledNanos = nowNanos;
+        }
+        earlierMeanNanos = lastMeanNanos;
+        lastMeanNanos = mean;
+        maxCalls = Math.max(MIN_CALLS_TO_END_EARLY, 4 * sampleCalls);
+        sampleNanos = 0;
+        sampleCalls = 0;
+    }
+
+    /** Returns the time per call, or 0 if there is no recent estimate. */
+    long nanos(long nowNanos) {
+        long cost = costNanos;
+        return nowNanos - sampledNanos > EXPIRY_NANOS + cost ? 0 : cost;
+    }
+}

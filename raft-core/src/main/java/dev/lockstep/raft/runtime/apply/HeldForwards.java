@@ -1,0 +1,82 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Queues the forwarded proposals that a leader has not appended yet. A follower resends a session's
+ * command while it has no reply; such a retry shares the place of the first attempt. Confined to
+ * the core loop.
+ */
+final class HeldForwards {
+    private final ArrayDeque<Held> queue = new ArrayDeque<>(1);
+    private final Map<Key, Held> retryable = new HashMap<>();
+    private long bytes;
+
+    record Held(ReplicaId from, ForwardProposal message, long deadlineNanos, List<Long> retryIds) {}
+
+    private record Key(ReplicaId from, EntryKind kind, Payload payload) {}
+
+    void add(ReplicaId from, ForwardProposal message, long deadlineNanos) {
+        boolean inSession = message.kind() != EntryKind.COMMAND;
+        Held held =
+                new Held(from, message, deadlineNanos, inSession ? new ArrayList<>() : List.of());
+        Held first = inSession ? retryable.putIfAbsent(keyOf(held), held) : null;
+        if (first == null) {
+            queue.addLast(held);
+            bytes += weightOf(held);
+        } else {
+            first.retryIds().add(message.id());
+        }
+    }
+
+    Held removeFirst() {
+        return removed(queue.removeFirst());
+    }
+
+    Held removeLast() {
+        return removed(queue.removeLast());
+    }
+
+    private Held removed(Held held) {
+        bytes -= weightOf(held);
+        if (held.message().kind() != EntryKind.COMMAND) {
+            retryable.remove(keyOf(held));
+        }
+        return held;
+    }
+
+    /** Returns the first proposal's deadline, or {@code Long.MAX_VALUE}. */
+    long firstDeadlineNanos() {
+        return queue.isEmpty() ? Long.MAX_VALUE : queue.getFirst().deadlineNanos();
+    }
+
+    /** Returns the last proposal's deadline, or {@code Long.MIN_VALUE}. */
+    long lastDeadlineNanos() {
+        return queue.isEmpty() ? Long.MIN_VALUE : queue.getLast().deadlineNanos();
+    }
+
+    int size() {
+        return queue.size();
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    private static Key keyOf(Held held) {
+        return new Key(held.from(), held.message().kind(), held.message().payload());
+    }
+
+    private static long weightOf(Held held) {
+        return (long) Entry.OVERHEAD_BYTES + held.message().payload().size();
+    }
+}

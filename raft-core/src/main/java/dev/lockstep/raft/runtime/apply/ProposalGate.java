@@ -1,0 +1,302 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import java.time.Duration;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes proposals to the core at the pace of the leader's state machine. Those that do not fit the
+ * {@link ApplyWindow} are held outside the log, where they can still be rejected with a definite
+ * outcome. Local and forwarded proposals form one queue in order of arrival.
+ *
+ * <p>The last proposal is rejected as soon as the queue is expected to take too long. The first is
+ * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
+ * proposal carries no deadline and gets this host's timeout. Confined to the core loop.
+ */
+public final class ProposalGate {
+    // Shares of the proposal timeout.
+
+    /** The longest expected wait that a burst may cause. */
+    private static final double BURST_WAIT = 0.8;
+
+    /** The wait under sustained overload. The rest allows for a snapshot or a rise in cost. */
+    private static final double SUSTAINED_WAIT = 0.3;
+
+    /** A shorter expected wait is not overload. */
+    private static final double SHORT_WAIT = 0.1;
+
+    /** The time that a held proposal must have to spare when it is appended. */
+    private static final double MARGIN = 0.15;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private final RaftCore core;
+    private final RaftOptions options;
+    private final long timeoutNanos;
+    private final ApplyLoad load;
+    private final ApplyWindow window;
+    private final Proposals local;
+    private final HeldForwards forwards = new HeldForwards();
+    private final Consumer<Event> step;
+    private final Consumer<Proposal> propose = this::propose;
+    private final BiFunction<ReplicaId, Long, ReplyCompletion> replies;
+    private final Consumer<@Nullable Overloaded> overloaded;
+
+    private long holdingSinceNanos = NEVER;
+    private long overloadedSinceNanos = NEVER;
+
+    /**
+     * Creates the gate for one replica.
+     *
+     * @param step delivers an event to the core
+     * @param replies supplies the completion of a forwarded proposal, by its sender and ID
+     * @param overloaded receives the rejection when the queue is full, and null when it has drained
+     */
+    public ProposalGate(
+            RaftCore core,
+            RaftOptions options,
+            ApplyLoad load,
+            Proposals local,
+            Consumer<Event> step,
+            BiFunction<ReplicaId, Long, ReplyCompletion> replies,
+            Consumer<@Nullable Overloaded> overloaded) {
+        this.core = core;
+        this.options = options;
+        this.timeoutNanos = options.proposalTimeout().toNanos();
+        this.load = load;
+        this.window = new ApplyWindow(load, options.proposalTimeout());
+        this.local = local;
+        this.step = step;
+        this.replies = replies;
+        this.overloaded = overloaded;
+    }
+
+    /** Holds or rejects a forwarded proposal, or returns false if the core should get it now. */
+    public boolean intercept(ReplicaId from, ForwardProposal message, long nowNanos) {
+        if (!leads()) {
+            release(nowNanos);
+            return false;
+        }
+        long deadlineNanos = nowNanos + timeoutNanos;
+        if (message.term() != core.term() || (!isHolding() && mayAppend(deadlineNanos, nowNanos))) {
+            return false;
+        }
+        if (forwards.bytes() >= options.maxUncommittedBytes()) {
+            replies.apply(from, message.id()).notDone(local.overloaded());
+        } else {
+            forwards.add(from, message, deadlineNanos);
+            holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
+        }
+        return true;
+    }
+
+    /** Follows the core's progress and role. Called in every turn, before {@link #offer}. */
+    public void update(long nowNanos) {
+        if (leads()) {
+            window.update(core.commitIndex(), core.appliedIndex(), nowNanos);
+            rejectNearDeadline(nowNanos);
+        } else {
+            window.abandonRound();
+            release(nowNanos);
+        }
+    }
+
+    /** Offers waiting proposals to the core: on a leader those that fit, and elsewhere all. */
+    public void offer(long nowNanos) {
+        if (!leads()) {
+            local.offerAll(propose);
+            return;
+        }
+        local.prepareOffers();
+        while (held() > 0 && mayAppend(firstDeadlineNanos(), nowNanos)) {
+            if (isFirstLocal()) {
+                local.offerFirst(propose);
+            } else {
+                // The sender accepts a result for any attempt, so the retries need no entry.
+                HeldForwards.Held first = forwards.removeFirst();
+                step.accept(new Event.Received(first.from(), first.message()));
+            }
+            rejectNearDeadline(nowNanos);
+        }
+        if (unapplied() > 0) {
+            window.startRound(core.lastIndex(), nowNanos);
+        }
+        rejectExcess(nowNanos);
+        if (held() > 0) {
+            holdingSinceNanos = Math.min(holdingSinceNanos, nowNanos);
+        } else {
+            stopHolding();
+        }
+    }
+
+    /** Returns whether proposals are waiting for the state machine. */
+    public boolean isHolding() {
+        return holdingSinceNanos != NEVER;
+    }
+
+    /** Returns when a held proposal must be rejected at the latest, or {@code Long.MAX_VALUE}. */
+    public long deadlineNanos() {
+        if (!isHolding() || held() == 0) {
+            return NEVER;
+        }
+        // A proposal that spent its time waiting for a leader still gets half of the rest.
+        long first = firstDeadlineNanos();
+        return first - Math.min(share(MARGIN), (first - holdingSinceNanos) / 2);
+    }
+
+    /** Tells the senders of held proposals to retry them at the next leader. */
+    public void returnForwards() {
+        while (forwards.size() > 0) {
+            reply(forwards.removeFirst(), ReplyCompletion::notLeader);
+        }
+        stopHolding();
+    }
+
+    /** Empties the queue when leadership ends. */
+    private void release(long nowNanos) {
+        if (!isHolding()) {
+            return;
+        }
+        // The next leader cannot tell how long these have waited, so it gets only a short queue.
+        Overloaded cause = rejection(nowNanos);
+        while (held() * load.commandNanos(nowNanos) > share(SHORT_WAIT)) {
+            rejectFirst(cause);
+        }
+        returnForwards();
+    }
+
+    private void stopHolding() {
+        holdingSinceNanos = NEVER;
+        if (overloadedSinceNanos != NEVER) {
+            overloadedSinceNanos = NEVER;
+            overloaded.accept(null);
+        }
+    }
+
+    private boolean mayAppend(long deadlineNanos, long nowNanos) {
+        long unapplied = unapplied();
+        long waitNanos = (unapplied + 1) * window.commandNanos(nowNanos);
+        // An idle state machine always gets a command, or a high estimate could never fall.
+        return window.isOpen(unapplied)
+                && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);
+    }
+
+    private void rejectNearDeadline(long nowNanos) {
+        long doneNanos = nowNanos + (remaining() + 1) * load.commandNanos(nowNanos);
+        Overloaded cause = null;
+        while (deadlineNanos() <= doneNanos) {
+            cause = cause == null ? rejection(nowNanos) : cause;
+            rejectFirst(cause);
+        }
+    }
+
+    private void rejectFirst(Overloaded cause) {
+        if (isFirstLocal()) {
+            local.rejectFirst(cause, core.nowNanos());
+        } else {
+            reject(forwards.removeFirst(), cause);
+        }
+    }
+
+    private void rejectExcess(long nowNanos) {
+        Overloaded cause = null;
+        while (held() > 0 && isLastTooLate(nowNanos)) {
+            cause = cause == null ? rejection(nowNanos) : cause;
+            if (local.lastWaitingDeadlineNanos() >= forwards.lastDeadlineNanos()) {
+                local.rejectLast(cause, nowNanos);
+            } else {
+                reject(forwards.removeLast(), cause);
+            }
+        }
+        if (cause != null) {
+            overloadedSinceNanos = Math.min(overloadedSinceNanos, nowNanos);
+            overloaded.accept(cause);
+        }
+    }
+
+    private boolean isLastTooLate(long nowNanos) {
+        long arrivalNanos =
+                Math.max(local.lastWaitingDeadlineNanos(), forwards.lastDeadlineNanos())
+                        - timeoutNanos;
+        // The limit falls gradually, so that some proposals are accepted throughout.
+        long cutNanos =
+                arrivalNanos > overloadedSinceNanos ? (arrivalNanos - overloadedSinceNanos) / 2 : 0;
+        long limitNanos = Math.max(share(SUSTAINED_WAIT), share(BURST_WAIT) - cutNanos);
+        long waitNanos = expectedWaitNanos(nowNanos);
+        return waitNanos > share(SHORT_WAIT) && nowNanos - arrivalNanos + waitNanos > limitNanos;
+    }
+
+    private long expectedWaitNanos(long nowNanos) {
+        return (remaining() + held()) * load.commandNanos(nowNanos);
+    }
+
+    private Overloaded rejection(long nowNanos) {
+        long waitNanos = Math.min(expectedWaitNanos(nowNanos), share(BURST_WAIT));
+        Duration retryAfter = Duration.ofNanos(Math.max(waitNanos, share(SHORT_WAIT)) / 2);
+        return new Overloaded(
+                "the leader has "
+                        + (unapplied() + held())
+                        + " commands to commit and apply, and is not expected to finish this one"
+                        + " within proposalTimeout ("
+                        + options.proposalTimeout()
+                        + "); nothing was done, try again after "
+                        + retryAfter,
+                retryAfter);
+    }
+
+    private void reject(HeldForwards.Held held, Overloaded cause) {
+        reply(held, completion -> completion.notDone(cause));
+    }
+
+    private void reply(HeldForwards.Held held, Consumer<ReplyCompletion> outcome) {
+        outcome.accept(replies.apply(held.from(), held.message().id()));
+        held.retryIds().forEach(id -> outcome.accept(replies.apply(held.from(), id)));
+    }
+
+    private void propose(Proposal proposal) {
+        step.accept(
+                new Event.Propose(Ticket.local(proposal.id()), proposal.kind, proposal.payload()));
+    }
+
+    private boolean leads() {
+        return core.role() == Role.LEADER && !core.isTransferring();
+    }
+
+    private long unapplied() {
+        return core.lastIndex() - core.appliedIndex();
+    }
+
+    /** Like {@link #unapplied}, but without the finished part of the running batch. */
+    private long remaining() {
+        return Math.min(unapplied(), core.lastIndex() - load.index());
+    }
+
+    private int held() {
+        return local.waitingCount() + forwards.size();
+    }
+
+    private boolean isFirstLocal() {
+        return forwards.size() == 0
+                || local.firstWaitingDeadlineNanos() < forwards.firstDeadlineNanos();
+    }
+
+    private long firstDeadlineNanos() {
+        return Math.min(local.firstWaitingDeadlineNanos(), forwards.firstDeadlineNanos());
+    }
+
+    private long share(double ofTimeout) {
+        return (long) (timeoutNanos * ofTimeout);
+    }
+}
