@@ -21,6 +21,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.ClockOffsetWarning;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
@@ -94,9 +95,6 @@ public final class Replica implements SnapshotOwner {
     final @Nullable ReplicaMeter meter;
 
     private boolean closed;
-
-    /** An internal error that has not been reported to the core yet, or null. */
-    private @Nullable Throwable unreportedBug;
 
     /** Owned by {@link EntryCacheLimiter}. */
     private final EntryCacheLimiter.Account entryMemory;
@@ -320,13 +318,12 @@ public final class Replica implements SnapshotOwner {
 
     /** Returns whether the replica must send no more messages. */
     boolean isStopped() {
-        return closed || core.fault() != null || unreportedBug != null;
+        return closed || core.fault() != null;
     }
 
     @Override
     public void step(Event event) {
         if (!closed) {
-            reportBug();
             try {
                 long now = host.clock().nanoTime();
                 long wallMillis = host.clock().wallMillis();
@@ -369,20 +366,11 @@ public final class Replica implements SnapshotOwner {
     }
 
     /**
-     * Halts this group, and no other, after a bug or an out-of-memory error. The core has lost
-     * effects, so no later effect may run. If reporting the failure also runs out of memory, it is
-     * retried before any other work.
+     * Halts this group, and no other, after a bug. The core has lost effects, so no later effect
+     * may run.
      */
     private void haltOnBug(Throwable bug) {
-        unreportedBug = bug;
-        reportBug();
-    }
-
-    private void reportBug() {
-        Throwable bug = unreportedBug;
-        if (bug == null) {
-            return;
-        }
+        JvmErrors.rethrow(bug);
         Fault fault =
                 new Fault(
                         Fault.Code.BUG,
@@ -392,10 +380,8 @@ public final class Replica implements SnapshotOwner {
                                 + core.self()
                                 + " stopped after an internal error: "
                                 + Throwables.text(bug)
-                                + ". Acknowledged writes are safe. Unless the process ran out "
-                                + "of memory, please report this with the log output.");
+                                + ". Acknowledged writes are safe. Please report this with the log output.");
         core.step(host.clock().nanoTime(), host.clock().wallMillis(), new Event.Failed(fault));
-        unreportedBug = null;
         log().error(LOG, "Group {} on {} stopped after an internal error", group, core.self(), bug);
     }
 
@@ -406,7 +392,6 @@ public final class Replica implements SnapshotOwner {
         if (closed) {
             return;
         }
-        reportBug();
         long now = host.clock().nanoTime();
         drainNanos = now;
         messages.reportUnsent();
