@@ -66,6 +66,9 @@ public final class JoinBenchmark {
         for (int i = 1; i <= 3; i++) {
             start("n" + i, peers.subList(0, 3));
         }
+        for (HostProcess host : hosts) {
+            host.response();
+        }
         HostProcess leader = hosts.get(0);
         for (HostProcess host : hosts) {
             leader = ask(host, "leads") == 1 ? host : leader;
@@ -93,6 +96,7 @@ public final class JoinBenchmark {
         long failedBefore = ask(leader, "write " + bytesPerSecond);
         long begin = System.nanoTime();
         HostProcess joiner = start(JoinHost.NEW_NODE, peers);
+        joiner.response();
         long leaderHeap = 0;
         long joinerHeap = 0;
         boolean joined = false;
@@ -129,7 +133,6 @@ public final class JoinBenchmark {
     private HostProcess start(String node, List<String> known) throws IOException {
         HostProcess host = new HostProcess(JoinHost.class, node, directory, known, HEAP_MIB);
         hosts.add(host);
-        host.response();
         return host;
     }
 
