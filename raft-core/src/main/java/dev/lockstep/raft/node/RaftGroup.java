@@ -45,7 +45,8 @@ public interface RaftGroup extends AutoCloseable {
 
     /**
      * Replicates a command and applies it to the state machine. A follower forwards the command to
-     * the leader. If no leader is known, the command waits for one. Commands proposed in order on this object that succeed are applied in that order.
+     * the leader. If no leader is known, the command waits for one. Commands proposed in order on
+     * this object that succeed are applied in that order.
      *
      * <p>Retrying after {@link OutcomeUnknown} may apply the command twice. Use a {@linkplain
      * #openSession session} for deduplicated retries.
@@ -253,7 +254,7 @@ public interface RaftGroup extends AutoCloseable {
 
     /**
      * Takes a snapshot of this replica's state and compacts its log. Other replicas are unaffected.
-     * Snapshots are also taken automatically after every {@code snapshotBytes} of log.
+     * Snapshots are also taken automatically, as {@code snapshotBytes} specifies.
      *
      * @return a future, without a timeout, that completes with the snapshot's last index once it is
      *     durable, or fails with {@link NotDone}. The snapshot includes at least everything applied
