@@ -46,6 +46,14 @@ class TransferTest {
         assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
     }
 
+    @Test
+    void followerThatReportsAFullDiskIsPassedOver() {
+        CoreProbe leader = CoreProbe.settledLeader(3, 5);
+        leader.receive(2, new AppendAccepted(5, 1, ELECTION_NANOS / 1_000_000));
+        leader.event(new Event.Transfer(9, null));
+        assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
+    }
+
     /** Whoever proposed it would be told that its outcome is unknown. */
     @Test
     void whatIsAppendedIsCommittedFirstButForALeaderThatCanNotDoThatInTime() {

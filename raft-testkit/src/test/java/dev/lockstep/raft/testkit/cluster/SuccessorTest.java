@@ -1,0 +1,205 @@
+package dev.lockstep.raft.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.spi.Command;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Leadership passes from n3 to n2, not to n1, which has the whole log but cannot serve yet. */
+@Tag("slow")
+class SuccessorTest {
+    enum Obstacle {
+        RESTORES_AT_START,
+        RESTORES_FROM_LEADER,
+        REPLAYS_LOG,
+        APPLIES_MISSED_ENTRIES,
+        APPLIES_SLOWLY
+    }
+
+    enum Handover {
+        TRANSFER,
+        CLOSE,
+        REMOVE,
+        DEMOTE,
+        CRASH
+    }
+
+    private static final NodeId N1 = NodeId.of("n1");
+    private static final Payload ONE = Payload.of(1);
+    private static final RaftOptions OPTIONS =
+            RaftOptions.defaults()
+                    .with()
+                    .keptLogBytes(0)
+                    .maxApplyingBytes(1)
+                    .electionPriority(50)
+                    .build();
+
+    private final RaftCluster cluster = RaftCluster.simulated(3, 1).options(OPTIONS);
+    private final Consumer<Duration> sleep = cluster.sleeper();
+    private final List<Machine> machines = new ArrayList<>();
+    private final ReplicatedGroup<Machine> group = cluster.open("sum", Machine::new);
+
+    /** Slow after a restart, in steps too short to count as a stall. */
+    private final class Machine extends Sum {
+        boolean slow = machines.size() >= 3;
+
+        Machine() {
+            machines.add(this);
+        }
+
+        @Override
+        public Payload apply(Command command) {
+            if (slow) {
+                sleep.accept(Duration.ofMillis(90));
+            }
+            return super.apply(command);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            sleep.accept(Duration.ofSeconds(9));
+            super.restore(in);
+        }
+    }
+
+    @AfterEach
+    void close() {
+        cluster.close();
+    }
+
+    private void obstruct(Obstacle obstacle) {
+        if (!group.leader().equals("n3")) {
+            group.onLeader().transferLeadership(NodeId.of("n3")).join();
+        }
+        group.assertSameState(Sum::sum);
+        switch (obstacle) {
+            case APPLIES_SLOWLY -> {
+                machines.get(0).slow = true;
+                write();
+                cluster.pass(Duration.ofMillis(700));
+            }
+            case RESTORES_AT_START, REPLAYS_LOG -> {
+                write();
+                group.assertSameState(Sum::sum);
+                if (obstacle == Obstacle.RESTORES_AT_START) {
+                    group.on("n1").snapshot().join();
+                }
+                cluster.stop("n1");
+                cluster.start("n1");
+            }
+            case RESTORES_FROM_LEADER, APPLIES_MISSED_ENTRIES -> {
+                cluster.stop("n1");
+                write();
+                if (obstacle == Obstacle.RESTORES_FROM_LEADER) {
+                    cluster.pass(Duration.ofSeconds(5));
+                    group.on("n3").snapshot().join();
+                }
+                cluster.start("n1");
+            }
+        }
+        cluster.waitUntil(
+                "n1 has the log",
+                () ->
+                        group.on("n1").status().leader() != null
+                                && group.on("n1").status().lastIndex()
+                                        == group.on("n3").status().lastIndex());
+        cluster.pass(Duration.ofMillis(20));
+    }
+
+    private void write() {
+        for (int i = 0; i < 100; i++) {
+            group.on("n3").propose(ONE).join();
+        }
+    }
+
+    static Stream<Arguments> handovers() {
+        return Stream.of(Obstacle.values())
+                .flatMap(
+                        obstacle ->
+                                Stream.of(Handover.values())
+                                        .filter(
+                                                handover ->
+                                                        handover != Handover.CRASH
+                                                                || obstacle.name()
+                                                                        .startsWith("RESTORES"))
+                                        .map(handover -> Arguments.of(obstacle, handover)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("handovers")
+    void readyVoterTakesOver(Obstacle obstacle, Handover handover) {
+        obstruct(obstacle);
+        RaftGroup leader = group.on("n3");
+        switch (handover) {
+            case TRANSFER -> leader.transferLeadership(null).join();
+            case CLOSE -> cluster.stop("n3");
+            case REMOVE ->
+                    leader.changeMembers(MembershipChange.builder().remove("n3").build()).join();
+            case DEMOTE ->
+                    leader.changeMembers(MembershipChange.builder().demote("n3").build()).join();
+            case CRASH -> cluster.kill("n3");
+        }
+        cluster.waitUntil(
+                "a successor",
+                () ->
+                        Stream.of("n1", "n2")
+                                .anyMatch(node -> group.on(node).status().role() == Role.LEADER));
+        assertThat(group.leader()).isEqualTo("n2");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void namedTargetIsRefusedUntilItCanServeAndWritesContinue(Obstacle obstacle) {
+        obstruct(obstacle);
+        CompletableFuture<NodeId> transfer = group.on("n3").transferLeadership(N1);
+        group.on("n3").propose(ONE).join();
+        assertThat(transfer).isNotDone();
+        assertThatThrownBy(transfer::join)
+                .hasCauseInstanceOf(NotDone.class)
+                .hasMessageContaining("cannot serve yet");
+        group.on("n1").awaitReady().join();
+        assertThat(group.on("n3").transferLeadership(N1).join()).isEqualTo(N1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "APPLIES_SLOWLY")
+    void preferredVoterLeadsOnlyOnceItCanServe(Obstacle obstacle) {
+        cluster.options(OPTIONS.with().electionPriority(100).build());
+        obstruct(obstacle);
+        cluster.waitUntil("n1 leads", () -> group.on("n1").status().role() == Role.LEADER);
+        assertThat(machines.get(3).sum()).isEqualTo(100);
+    }
+
+    @Test
+    void onlyAClosingLeaderSettlesForAVoterThatCannotServe() {
+        obstruct(Obstacle.RESTORES_AT_START);
+        cluster.stop("n2");
+        cluster.pass(Duration.ofMillis(100));
+        assertThatThrownBy(() -> group.on("n3").transferLeadership(null).join())
+                .hasCauseInstanceOf(NotDone.class);
+        cluster.stop("n3");
+        assertThat(group.on("n1").status().role()).isEqualTo(Role.LEADER);
+    }
+}
