@@ -383,9 +383,9 @@ public final class Applier {
         if (proposal != null && result != null) {
             Payload answer = result;
             if (durable == null) {
-                proposal.completion.done(entry.index(), answer);
+                proposal.applied(entry.index(), answer);
             } else {
-                uncommitted.add(() -> proposal.completion.done(entry.index(), answer));
+                uncommitted.add(() -> proposal.applied(entry.index(), answer));
             }
         }
     }

@@ -5,13 +5,20 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A proposal in flight, and its node in the {@link ProposalList} list. Its mutable state is
- * confined to the core loop.
+ * confined to the core loop unless noted.
  */
 public final class Proposal {
+    private static final AtomicReferenceFieldUpdater<Proposal, PendingBytes> COUNTED_IN =
+            AtomicReferenceFieldUpdater.newUpdater(Proposal.class, PendingBytes.class, "countedIn");
+
+    /** The counter that includes this proposal's weight, until either thread releases it. */
+    volatile @Nullable PendingBytes countedIn;
+
     /** Changes with each attempt, so that a late reply cannot match a later attempt. */
     long id;
 
@@ -58,6 +65,23 @@ public final class Proposal {
         this.weightBytes = Entry.OVERHEAD_BYTES + payload.size();
         this.completion = completion;
         this.deadlineNanos = deadlineNanos;
+    }
+
+    /**
+     * Completes the proposal on the apply thread. Its bytes are released first, or they could get
+     * the caller's next request rejected.
+     */
+    public void applied(long index, Payload result) {
+        releaseBytes();
+        completion.done(index, result);
+    }
+
+    /** Subtracts the weight from the pending bytes, once. Thread-safe. */
+    void releaseBytes() {
+        PendingBytes counter = countedIn;
+        if (counter != null && COUNTED_IN.compareAndSet(this, counter, null)) {
+            counter.add(-weightBytes);
+        }
     }
 
     /** Starts another attempt while the outcome of the current one is unknown. */

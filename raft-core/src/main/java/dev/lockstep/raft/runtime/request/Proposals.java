@@ -97,6 +97,7 @@ public final class Proposals {
     /** Queues a local proposal. */
     public void add(Proposal proposal) {
         proposal.sequence = order.nextSequence();
+        proposal.countedIn = pendingBytes;
         unfinished.add(proposal);
         waiting.addLast(proposal);
     }
@@ -605,7 +606,7 @@ public final class Proposals {
         }
         if (unfinished.remove(proposal)) {
             proposal.forgetPayload(); // the admitted or apply queue may keep it for long
-            pendingBytes.add(-proposal.weightBytes());
+            proposal.releaseBytes();
         }
     }
 }

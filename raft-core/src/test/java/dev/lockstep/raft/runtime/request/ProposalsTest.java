@@ -90,6 +90,17 @@ class ProposalsTest {
     }
 
     @Test
+    void appliedProposalReleasesItsBytesImmediatelyAndOnlyOnce() {
+        Proposal proposal = add(1, 100);
+        proposal.applied(7, Payload.of("ok"));
+        assertThat(pendingBytes.get()).isZero();
+
+        proposals.finished(new Proposal[] {proposal});
+        assertThat(pendingBytes.get()).isZero();
+        assertThat(ends).containsExactly("1 done ok");
+    }
+
+    @Test
     void areOfferedInTheOrderInWhichTheyCame() {
         for (int id = 1; id <= 5; id++) {
             add(id, 100);
@@ -109,7 +120,11 @@ class ProposalsTest {
     }
 
     private void applied(long id, long index) {
-        proposals.replied(LEADER, new ProposalReply(5, id, Outcome.DONE, index, Payload.of("ok")), Runnable::run, 0);
+        proposals.replied(
+                LEADER,
+                new ProposalReply(5, id, Outcome.DONE, index, Payload.of("ok")),
+                Runnable::run,
+                0);
     }
 
     @Test
@@ -121,7 +136,9 @@ class ProposalsTest {
         reply(LEADER, 1, Outcome.NOT_LEADER);
         assertThat(proposals.holdUntilNanos()).isNegative();
         offer();
-        assertThat(offered).extracting(p -> p.payload().asString()).containsExactly("p1", "p2", "p3");
+        assertThat(offered)
+                .extracting(p -> p.payload().asString())
+                .containsExactly("p1", "p2", "p3");
     }
 
     @Test
