@@ -163,6 +163,7 @@ public final class Follower extends RoleState {
         if (leader != null
                 && leader.node().equals(link.peer())
                 && link.inboundNanos() >= state.env.electionTimeoutNanos() / 2) {
+            state.knownLeader.assumeHeard();
             timer.postpone(state.env.now() + state.env.electionTimeoutNanos() / 2);
         }
     }

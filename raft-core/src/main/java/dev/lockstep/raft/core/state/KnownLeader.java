@@ -65,7 +65,7 @@ public final class KnownLeader {
         return true;
     }
 
-    /** Counts the leader as heard now, because its host was monitored during quiescence. */
+    /** Counts the leader as heard now, because quiescence or a slow link explains its silence. */
     public void assumeHeard() {
         heardNanos = env.now();
     }

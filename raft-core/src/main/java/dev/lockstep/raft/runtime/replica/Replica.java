@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
@@ -328,7 +329,9 @@ public final class Replica implements SnapshotOwner {
                 long now = host.clock().nanoTime();
                 long wallMillis = host.clock().wallMillis();
                 long logMillis = logTime.advance(now, wallMillis);
-                if (wakeNanos() <= now) {
+                if (wakeNanos() <= now
+                        || (event instanceof Event.Received received
+                                && received.message() instanceof RequestPreVote)) {
                     for (Event.SlowLink link : slowLinks(now)) {
                         core.step(now, wallMillis, link);
                     }

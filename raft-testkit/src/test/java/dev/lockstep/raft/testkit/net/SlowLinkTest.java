@@ -213,6 +213,16 @@ class SlowLinkTest {
     }
 
     @Test
+    void followerThatReceivesBulkDataRefusesAPreVote() throws IOException {
+        start(false);
+        long term = other.get(1).status().term();
+        CompletableFuture<Void> call = collapseBandwidth(0);
+        network.partition(List.of(LEADER), List.of(NodeId.of("n2")));
+        within(20, call);
+        assertThat(other.get(1).status().term()).isEqualTo(term);
+    }
+
+    @Test
     void flowingBytesDoNotConfirmARead() throws IOException {
         start(false);
         CompletableFuture<Void> call = collapseBandwidth(0);

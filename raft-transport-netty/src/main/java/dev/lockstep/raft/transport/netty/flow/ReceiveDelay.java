@@ -15,6 +15,11 @@ public final class ReceiveDelay {
     private long readNanos;
     private long reportedNanos;
 
+    /** A delay that has just ended still counts: one control frame need not be the awaited one. */
+    private long endedDelayNanos;
+
+    private long endedNanos;
+
     public ReceiveDelay(long nowNanos) {
         sinceNanos = nowNanos;
         readNanos = nowNanos;
@@ -28,6 +33,12 @@ public final class ReceiveDelay {
      * @return whether to tell the sender that its data is still being read
      */
     public synchronized boolean read(boolean control, long nowNanos) {
+        boolean endsBulk =
+                control && readNanos != sinceNanos && nowNanos - readNanos <= MAX_GAP_NANOS;
+        if (endsBulk && nowNanos - sinceNanos >= recentDelayNanos(nowNanos)) {
+            endedDelayNanos = nowNanos - sinceNanos;
+            endedNanos = nowNanos;
+        }
         if (control || nowNanos - readNanos > MAX_GAP_NANOS) {
             sinceNanos = nowNanos;
             reportedNanos = nowNanos;
@@ -42,6 +53,12 @@ public final class ReceiveDelay {
 
     /** Returns the delay, or 0 if the bytes have stopped flowing. */
     public synchronized long nanos(long nowNanos) {
-        return nowNanos - readNanos > MAX_GAP_NANOS ? 0 : readNanos - sinceNanos;
+        return nowNanos - readNanos > MAX_GAP_NANOS
+                ? 0
+                : Math.max(readNanos - sinceNanos, recentDelayNanos(nowNanos));
+    }
+
+    private long recentDelayNanos(long nowNanos) {
+        return nowNanos - endedNanos <= MAX_GAP_NANOS ? endedDelayNanos : 0;
     }
 }
