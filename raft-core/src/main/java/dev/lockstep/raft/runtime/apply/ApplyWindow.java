@@ -21,6 +21,10 @@ final class ApplyWindow {
     private static final long UNKNOWN_COST_NANOS = 1_250_000_000;
 
     private static final long GROWTH = 8;
+
+    /** A larger window only doubles, which limits the backlog after a sudden rise in cost. */
+    private static final long FAST_GROWTH_ENTRIES = 1536;
+
     private static final long PEAK_EXPIRY_NANOS = 1_000_000_000;
 
     private final ApplyLoad load;
@@ -80,7 +84,8 @@ final class ApplyWindow {
         // Delays that are paid once per batch need a larger window, not a smaller one.
         long workNanos = timeoutNanos / 40 + 2 * replicationNanos + 4 * load.lastCommitNanos();
         long byTime = Math.min(workNanos, timeoutNanos / 5) / Math.max(1, commandNanos(nowNanos));
-        long byUse = Math.max(initialEntries, GROWTH * (peak - 1));
+        long grown = Math.max(2 * peak, Math.min(FAST_GROWTH_ENTRIES, GROWTH * (peak - 1)));
+        long byUse = Math.max(initialEntries, grown);
         entries = Math.max(MIN_ENTRIES, Math.min(byTime, byUse));
     }
 
@@ -103,6 +108,11 @@ final class ApplyWindow {
     boolean isOpen(long unapplied) {
         full = full ? unapplied > entries / 2 : unapplied >= entries;
         return !full;
+    }
+
+    /** Returns how long the entries of the last round took to commit. */
+    long replicationNanos() {
+        return replicationNanos;
     }
 
     /** Returns a high estimate of the time per command, which a single slow command raises. */

@@ -2,8 +2,9 @@ package dev.lockstep.raft.runtime.apply;
 
 /**
  * Estimates the time that one call to a state machine takes. Requests are rejected on this
- * estimate, so it errs low: it is the lowest mean of three consecutive samples, which a pause or a
- * single slow call cannot raise. One thread at a time updates it; any thread may read it.
+ * estimate, so it errs low: it is at most the lowest mean of three consecutive samples, which a
+ * pause or a single slow call cannot raise. One thread at a time updates it; any thread may read
+ * it.
  */
 final class CostEstimate {
     private static final int SAMPLES = 3;
@@ -13,6 +14,14 @@ final class CostEstimate {
     /** An estimate expires this long after the next sample was due. */
     private static final long EXPIRY_NANOS = 2_000_000_000;
 
+    /** The span of the moving average, which evens out a mix of cheap and expensive calls. */
+    private static final double AVERAGE_NANOS = 1e9;
+
+    /** A rise by this factor is not chance, and restarts the moving average. */
+    private static final int STEP_FACTOR = 16;
+
+    private double recentNanos;
+    private double recentCalls;
     private long sampleNanos;
     private long sampleCalls;
 
@@ -37,8 +46,13 @@ final class CostEstimate {
             return;
         }
         long mean = sampleNanos / sampleCalls;
+        long lowest = Math.min(mean, Math.min(lastMeanNanos, earlierMeanNanos));
+        boolean isStep = lowest * recentCalls > STEP_FACTOR * recentNanos;
+        double kept = isStep ? 0 : AVERAGE_NANOS / (AVERAGE_NANOS + sampleNanos);
+        recentNanos = kept * recentNanos + sampleNanos;
+        recentCalls = kept * recentCalls + sampleCalls;
         if (fullSamples == SAMPLES) {
-            costNanos = Math.min(mean, Math.min(lastMeanNanos, earlierMeanNanos));
+            costNanos = Math.min(lowest, (long) (recentNanos / recentCalls));
             sampledNanos = nowNanos;
         }
         earlierMeanNanos = lastMeanNanos;

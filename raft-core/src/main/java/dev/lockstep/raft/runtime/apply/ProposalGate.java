@@ -187,7 +187,8 @@ public final class ProposalGate {
 
     private boolean mayAppend(long deadlineNanos, long nowNanos) {
         long unapplied = unapplied();
-        long waitNanos = (unapplied + 1) * window.commandNanos(nowNanos);
+        long waitNanos =
+                window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
         return window.isOpen(unapplied)
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);

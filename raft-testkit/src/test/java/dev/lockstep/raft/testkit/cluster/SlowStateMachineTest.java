@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -115,6 +116,26 @@ class SlowStateMachineTest {
         cluster.pass(ofSeconds(2));
         send(leader::propose, 500, 1000);
         assertDefiniteOutcomes();
+    }
+
+    @Test
+    @Tag("slow")
+    void costMayRiseWithinABurst() {
+        send(leader::propose, 3000, 0);
+        send(leader::propose, 10_000, 2);
+        assertDefiniteOutcomes();
+    }
+
+    @Test
+    @Tag("slow")
+    void rareExpensiveCommandsLeaveNoUnknownOutcome() {
+        Random random = new Random(1);
+        for (int i = 0; i < 5000; i++) {
+            send(leader::propose, 1, random.nextInt(20) == 0 ? 100 : 0);
+        }
+        assertDefiniteOutcomes();
+        // About 1,600 would fit, but this sequence starts at more than twice its mean cost.
+        assertThat(outcomes.get(DONE)).isGreaterThan(600);
     }
 
     @Test
