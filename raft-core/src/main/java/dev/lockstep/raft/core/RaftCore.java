@@ -345,6 +345,13 @@ public final class RaftCore {
                 && leading.isTransferring();
     }
 
+    /** Returns whether this replica leads and appends proposals, as it does early in a handover. */
+    public boolean appendsProposals() {
+        return roles.current() instanceof Leader leading
+                && roles.fault() == null
+                && !leading.defersProposals();
+    }
+
     /** Returns the size of this term's uncommitted entries; 0 unless this replica leads. */
     public long uncommittedBytes() {
         return roles.current() instanceof Leader leading && roles.fault() == null

@@ -380,9 +380,14 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     // ---- proposals ----
 
+    /** Returns whether a handover has reached the stage at which nothing more is appended. */
+    public boolean defersProposals() {
+        return (transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring();
+    }
+
     @Override
     public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
-        if ((transfer != null && !transfer.isWaiting()) || reconfiguration.isRetiring()) {
+        if (defersProposals()) {
             // The proposal is retried at the successor, or here if the transfer fails.
             super.onPropose(ticket, kind, payload);
             return;

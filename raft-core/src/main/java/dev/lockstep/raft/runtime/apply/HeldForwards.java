@@ -54,6 +54,10 @@ final class HeldForwards {
         return held;
     }
 
+    EntryKind firstKind() {
+        return queue.getFirst().message().kind();
+    }
+
     /** Returns the first proposal's deadline, or {@code Long.MAX_VALUE}. */
     long firstDeadlineNanos() {
         return queue.isEmpty() ? Long.MAX_VALUE : queue.getFirst().deadlineNanos();

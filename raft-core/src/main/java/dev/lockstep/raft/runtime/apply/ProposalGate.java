@@ -4,10 +4,10 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
@@ -90,7 +90,8 @@ public final class ProposalGate {
             return false;
         }
         long deadlineNanos = nowNanos + timeoutNanos;
-        if (message.term() != core.term() || (!isHolding() && mayAppend(deadlineNanos, nowNanos))) {
+        if (message.term() != core.term()
+                || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
             return false;
         }
         if (forwards.bytes() >= options.maxUncommittedBytes()) {
@@ -120,7 +121,7 @@ public final class ProposalGate {
             return;
         }
         local.prepareOffers();
-        while (held() > 0 && mayAppend(firstDeadlineNanos(), nowNanos)) {
+        while (held() > 0 && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
             if (isFirstLocal()) {
                 local.offerFirst(propose);
             } else {
@@ -185,12 +186,13 @@ public final class ProposalGate {
         }
     }
 
-    private boolean mayAppend(long deadlineNanos, long nowNanos) {
+    /** Opening or closing a session does not call the state machine, so it needs no window. */
+    private boolean mayAppend(EntryKind kind, long deadlineNanos, long nowNanos) {
         long unapplied = unapplied();
         long waitNanos =
                 window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
-        return window.isOpen(unapplied)
+        return (kind == EntryKind.SESSION || window.isOpen(unapplied))
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);
     }
 
@@ -272,7 +274,7 @@ public final class ProposalGate {
     }
 
     private boolean leads() {
-        return core.role() == Role.LEADER && !core.isTransferring();
+        return core.appendsProposals();
     }
 
     private long unapplied() {
@@ -291,6 +293,10 @@ public final class ProposalGate {
     private boolean isFirstLocal() {
         return forwards.size() == 0
                 || local.firstWaitingDeadlineNanos() < forwards.firstDeadlineNanos();
+    }
+
+    private EntryKind firstKind() {
+        return isFirstLocal() ? local.firstWaitingKind() : forwards.firstKind();
     }
 
     private long firstDeadlineNanos() {

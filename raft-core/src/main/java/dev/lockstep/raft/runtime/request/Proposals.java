@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -136,6 +137,10 @@ public final class Proposals {
 
     public int waitingCount() {
         return waiting.size();
+    }
+
+    public EntryKind firstWaitingKind() {
+        return waiting.getFirst().kind;
     }
 
     public long firstWaitingDeadlineNanos() {
