@@ -1,4 +1,4 @@
-package dev.lockstep.raft.testkit.net;
+package dev.lockstep.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +20,7 @@ import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
+import dev.lockstep.raft.testkit.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.sim.MachineClock;
 import dev.lockstep.raft.testkit.sim.SchedulingDelays;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
