@@ -1,6 +1,5 @@
 package dev.lockstep.raft.testkit;
 
-import java.util.function.LongConsumer;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -15,6 +14,7 @@ import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** One client operation on one machine. It must complete exactly once. */
@@ -88,8 +88,8 @@ final class ClientOperation<I, O> {
         process.atDeath(this::died);
         process.run(
                 () -> {
-long sequence = workload.answers().nextSequence();
-checkOrder = index -> workload.answers().checkOrder(group, sequence, index);
+                    long sequence = workload.answers().nextSequence();
+                    checkOrder = index -> workload.answers().checkOrder(group, sequence, index);
                     CompletableFuture<Stamped> future =
                             read
                                     ? group.readStamped(payload, level)
@@ -139,7 +139,7 @@ checkOrder = index -> workload.answers().checkOrder(group, sequence, index);
                 Payload applied =
                         workload.cluster().safety().answer(SimulatedCluster.GROUP, answer.index());
                 workload.answers().acknowledged(answer, reachedBefore, applied, time.now());
-checkOrder.accept(answer.index());
+                checkOrder.accept(answer.index());
             }
         } catch (SimulationError breach) {
             time.fail(breach);

@@ -1,14 +1,14 @@
 package dev.lockstep.raft.testkit;
 
-import dev.lockstep.raft.node.RaftGroup;
-import java.util.IdentityHashMap;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.sim.SimulationError;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -91,9 +91,15 @@ final class ResultIndexChecker {
         TreeMap<Long, Long> indexes = writes.computeIfAbsent(replica, first -> new TreeMap<>());
         Map.Entry<Long, Long> before = indexes.lowerEntry(sequence);
         Map.Entry<Long, Long> after = indexes.higherEntry(sequence);
-        if ((before != null && before.getValue() > index) || (after != null && after.getValue() < index)) {
-            throw new SimulationError("one replica's writes were applied out of order (write=index): "
-               + before + ", " + Map.entry(sequence, index) + ", " + after);
+        if ((before != null && before.getValue() > index)
+                || (after != null && after.getValue() < index)) {
+            throw new SimulationError(
+                    "one replica's writes were applied out of order (write=index): "
+                            + before
+                            + ", "
+                            + Map.entry(sequence, index)
+                            + ", "
+                            + after);
         }
         indexes.put(sequence, index);
     }

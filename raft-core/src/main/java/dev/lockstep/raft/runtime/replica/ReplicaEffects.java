@@ -101,7 +101,9 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void forward(Effect.Forward effect) {
-        boolean sent = !replica.proposals.wouldOvertake() && replica.messages.send(effect.leader(), effect.message());
+        boolean sent =
+                !replica.proposals.wouldOvertake()
+                        && replica.messages.send(effect.leader(), effect.message());
         if (!sent) {
             retryLater();
         }
@@ -191,7 +193,11 @@ final class ReplicaEffects implements Effect.Runner {
         replica.sessionExpiry.leads(role == Role.LEADER, replica.host.clock().nanoTime());
         leader = effect.leader();
         replica.proposals.leaderChanged(leader, effect.term(), replica.host.clock().nanoTime());
-        replica.proposals.awaitFormerLeader(leader, effect.term(), node -> replica.host.replicas().connections().getOrDefault(node, false), replica.host.clock().nanoTime());
+        replica.proposals.awaitFormerLeader(
+                leader,
+                effect.term(),
+                node -> replica.host.replicas().connections().getOrDefault(node, false),
+                replica.host.clock().nanoTime());
         replica.reads.retry(Long.MAX_VALUE); // the former leader may never respond
         retryNanos = replica.host.clock().nanoTime(); // offer waiting requests at once
         replica.publisher.roleChanged(role, effect.term(), leader);
