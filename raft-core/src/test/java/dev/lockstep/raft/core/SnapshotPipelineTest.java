@@ -22,13 +22,14 @@ class SnapshotPipelineTest {
         "1000,1024,128",
         "1000,64,256",
         "1000,2048,256",
+        "1000,4096,512",
         "100,16384,256"
     })
     void fillsTheLinkWithoutDuplicates(int megabits, int chunkKib, long fileMib) {
         SimDownload download = new SimDownload(megabits, chunkKib << 10, fileMib * MIB + 1).run();
         assertThat(download.utilization()).isGreaterThan(0.8);
         assertThat(download.duplicates).isZero();
-        assertThat(download.peakBytes).isLessThanOrEqualTo(Math.max(8 * MIB, chunkKib << 11));
+        assertThat(download.peakBytes).isLessThanOrEqualTo(Math.max(12 * MIB, chunkKib << 11));
     }
 
     @Test

@@ -22,8 +22,11 @@ import org.jspecify.annotations.Nullable;
  * still missing when it arrives are requested again.
  */
 final class ChunkWindow {
-    /** Fills 1 Gbit/s at a round trip of 50 ms, and fits the transport's default send queue. */
-    private static final int MAX_BYTES = 8 << 20;
+    /** Fills 1 Gbit/s at a round trip of 50 ms, with time to spare for both disks. */
+    private static final int MAX_BYTES = 12 << 20;
+
+    /** The limit beyond the bandwidth-delay product. It fits the transport's default send queue. */
+    private static final int MAX_QUEUED_BYTES = 5 << 20;
 
     private static final int MIN_CHUNKS = 2;
     private static final int MAX_CHUNKS = 2048;
@@ -148,8 +151,14 @@ final class ChunkWindow {
         stored = chunk.end;
         long latency = Math.max(MIN_LATENCY_NANOS, nowNanos - chunk.requestedNanos);
         baseLatencyNanos = Math.min(baseLatencyNanos, latency);
-        long wanted = (baseLatencyNanos * chunk.depth * GAIN + latency - 1) / latency;
-        int limit = Math.min(MAX_CHUNKS, (MAX_BYTES - 1) / chunkBytes + 1);
+        double chunksOnLink = (double) chunk.depth * baseLatencyNanos / latency;
+        long wanted =
+                (long)
+                        Math.ceil(
+                                Math.min(
+                                        chunksOnLink * GAIN,
+                                        chunksOnLink + (double) MAX_QUEUED_BYTES / chunkBytes));
+        int limit = MAX_BYTES / chunkBytes;
         ceiling = Math.min(MAX_CHUNKS, ceiling + CEILING_GROWTH);
         capacity = (int) Math.min((long) ceiling, Math.max(MIN_CHUNKS, Math.min(wanted, limit)));
     }

@@ -172,10 +172,7 @@ final class ChannelFile implements Disk.File {
         // a growing file fdatasync writes the metadata needed to read the data back.
         writes.force(false);
         if (Files.notExists(path)) { // a deleted file accepts writes, and loses them when closed
-            throw new NoSuchFileException(
-                    path.toString(),
-                    null,
-                    "deleted or moved while in use. Unless the file can be put back, its data is lost on this host: replace the node");
+            throw new NoSuchFileException(path.toString(), null, "deleted or moved while in use");
         }
         if (largeBytes > 0) {
             writePolicy.recordTiming(pastCache, largeBytes, System.nanoTime() - writtenFromNanos);

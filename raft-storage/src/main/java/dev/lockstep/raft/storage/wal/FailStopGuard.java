@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.io.MemoryShortage;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +63,15 @@ final class FailStopGuard {
         if (shortage != null) {
             String message =
                     "the log in " + disk + " has stopped: " + MemoryShortage.describe(shortage);
+            return new StorageException(new Fault(Fault.Code.STORAGE_FAILED, message), cause);
+        }
+        if (cause instanceof NoSuchFileException) {
+            String message =
+                    "the log in "
+                            + disk
+                            + " has stopped because a file is missing: "
+                            + cause.getMessage()
+                            + ". If it was moved, put it back and restart. Otherwise this host has lost data that it acknowledged: replace the node.";
             return new StorageException(new Fault(Fault.Code.STORAGE_FAILED, message), cause);
         }
         return new StorageException(

@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -29,14 +30,16 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Simulated hosts of an idle group, whose node 2 needs a snapshot that its source has lost. */
-class SnapshotLossTest {
+/** Simulated hosts of an idle group, whose node 2 needs a snapshot. */
+class SnapshotDeliveryTest {
     private static final long SECOND = 1_000_000_000;
     private static final int STATE_BYTES = 64 << 10;
     private static final RaftOptions OPTIONS =
@@ -51,6 +54,8 @@ class SnapshotLossTest {
     private final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
     private final Disk[] disks = new Disk[3];
     private final RaftGroup[] groups = new RaftGroup[3];
+    private RaftOptions options = OPTIONS;
+    private int stateBytes = STATE_BYTES;
     private int unableToSnapshot = -1;
 
     enum Damage {
@@ -134,6 +139,39 @@ class SnapshotLossTest {
         }
     }
 
+    /** Measures the second half, after the transport's slow start. */
+    @Tag("slow")
+    @ParameterizedTest
+    @CsvSource({"1,6", "10,12", "100,24", "1000,64"})
+    void transferFillsTheLink(int megabits, int stateMib) throws IOException {
+        options = RaftOptions.defaults().with().keptLogBytes(0).build();
+        stateBytes = stateMib << 20;
+        startWithLaggingFollower(false);
+        AtomicLong sent = new AtomicLong();
+        network.watch(
+                envelope -> {
+                    if (envelope.message() instanceof SnapshotChunk chunk) {
+                        sent.addAndGet(chunk.bytes().size());
+                    }
+                });
+        network.mendAll();
+        network.setBandwidth(megabits * 125_000L);
+        network.slow(node(0), node(2), SECOND / 40);
+        network.slow(node(2), node(0), SECOND / 40);
+        long halfwayNanos = 0;
+        while (groups[2].status().snapshot() == 0) {
+            assertThat(time.now()).isLessThan(200 * SECOND);
+            pass(SECOND / megabits / 10);
+            for (SnapshotTransfer transfer : join(groups[2].report()).snapshotTransfers()) {
+                if (transfer.transferredBytes() < stateBytes / 2) {
+                    halfwayNanos = time.now();
+                }
+            }
+        }
+        assertThat(stateBytes * 4000.0 / megabits / (time.now() - halfwayNanos)).isGreaterThan(0.8);
+        assertThat(sent.get()).isLessThan(stateBytes + 65_536L);
+    }
+
     private void startWithLaggingFollower(boolean durable) throws IOException {
         for (int i = 0; i < 3; i++) {
             start(i, durable);
@@ -174,7 +212,7 @@ class SnapshotLossTest {
                         .seed(i)
                         .coreThreads(1)
                         .applyThreads(1)
-                        .options(OPTIONS)
+                        .options(options)
                         .start();
         SimulatedStore store = new SimulatedStore(time.random().fork("store"), time.sometimes());
         groups[i] =
@@ -273,14 +311,14 @@ class SnapshotLossTest {
                     throw new IOException("the checkpoint directory is missing");
                 }
                 out.writeLong(captured);
-                out.write(new byte[STATE_BYTES]);
+                out.write(new byte[stateBytes]);
             };
         }
 
         @Override
         public void restore(DataInputStream in) throws IOException {
             count = in.readLong();
-            in.readFully(new byte[STATE_BYTES]);
+            in.skipNBytes(stateBytes);
         }
     }
 }
