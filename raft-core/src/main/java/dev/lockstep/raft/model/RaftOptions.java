@@ -422,8 +422,8 @@ public record RaftOptions(
         }
 
         /**
-         * Sets the chunk size of snapshot transfers. One chunk is in flight at a time. At most 64
-         * MiB. Default: 1 MiB.
+         * Sets the chunk size of snapshot transfers. A transfer has up to 12 MiB in flight, or two
+         * chunks if that is more. At most 64 MiB. Default: 1 MiB.
          */
         public Builder snapshotChunkBytes(int value) {
             snapshotChunkBytes = value;
