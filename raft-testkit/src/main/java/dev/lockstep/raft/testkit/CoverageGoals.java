@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.testkit.load.LoadSimulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +141,7 @@ final class CoverageGoals {
             counts.put("fault: " + kind, 0L);
         }
         CONDITIONS.forEach(condition -> counts.put(condition, 0L));
+        LoadSimulation.GOALS.forEach(condition -> counts.put(condition, 0L));
         RARE.forEach(condition -> counts.put(condition, 0L));
         for (SimulationReport report : reports) {
             report.faults()

@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.load.LoadSimulation;
 import dev.lockstep.raft.testkit.net.NetworkFigures;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulationError;
@@ -49,16 +50,26 @@ public final class RaftSimulation {
     /** The polling interval for conditions that are expensive to evaluate. */
     private static final long POLL_NANOS = 20 * MILLI;
 
+    /** A load run costs about as much CPU time as a run with faults, so few seeds have one. */
+    private static final int SEEDS_PER_LOAD_RUN = 8;
+
     private final long seed;
     private final FaultPlan plan;
     private final Supplier<? extends Application<?, ?>> application;
     private final String replay;
     private @Nullable Set<Integer> only;
     private int keptEvents = 60;
+    private boolean hasLoadRun;
 
-    /** Creates a simulation whose plan is derived from the seed. */
+    /**
+     * Creates a simulation whose plan is derived from the seed. Every eighth seed also checks the
+     * quality of service of a second cluster, whose state size, command size, links and state
+     * machine speed the seed determines. That run adds only its coverage and trace hash to the
+     * report.
+     */
     public RaftSimulation(long seed) {
         this(seed, FaultPlan.of(new SeededRandom(seed)));
+        hasLoadRun = seed % SEEDS_PER_LOAD_RUN == 0;
     }
 
     /** Creates a simulation of the given plan. The seed determines all random choices. */
@@ -156,7 +167,12 @@ public final class RaftSimulation {
             logTime.check(cluster.safety().commands(SimulatedCluster.GROUP));
         } catch (RuntimeException | AssertionError error) {
             throw new SimulationFailure(
-                    seed, replay, plan, actions, time.recent().toString(), error);
+                    seed, replay, plan.toString(), actions, time.recent().toString(), error);
+        }
+        if (hasLoadRun) {
+            VirtualTime load = runLoad();
+            time.trace().add(load.trace().value());
+            time.sometimes().counts().putAll(LoadSimulation.reachedGoals(load));
         }
         NetworkFigures messages = cluster.network().figures();
         return new SimulationReport(
@@ -175,6 +191,25 @@ public final class RaftSimulation {
                 workload.history().count(Operation.Outcome.UNKNOWN),
                 workload.history().count(Operation.Outcome.FAILED),
                 time.trace().value());
+    }
+
+    /** Runs only this seed's load run, and returns its time, coverage and trace. */
+    VirtualTime runLoad() {
+        VirtualTime time = new VirtualTime(seed);
+        time.recent().keep(keptEvents);
+        LoadSimulation load = new LoadSimulation(time);
+        try {
+            load.run();
+        } catch (SimulationError error) {
+            throw new SimulationFailure(
+                    seed,
+                    replay + " --load",
+                    load.toString(),
+                    List.of(),
+                    time.recent().toString(),
+                    error);
+        }
+        return time;
     }
 
     private static long cpuNanos() {

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.testkit.load.LoadSimulation;
+import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,10 +13,11 @@ public final class Simulate {
     private static final int TRACED_EVENTS = 20_000;
     private static final String USAGE =
             """
-            usage: simulate [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]
+            usage: simulate [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS] [--load]
               --seeds N         Number of seeds to run. Default: 100.
               --from S          First seed. Default: 1.
               --only 1,5,9      Inject only the faults with these numbers.
+              --load            Run only the load run, and for every seed.
               --trace           Print the last 20,000 events of a failure instead of 60.
               --shrink SECONDS  Time spent reducing a failure's faults; 0 disables. Default: 20.\
             """;
@@ -26,6 +29,7 @@ public final class Simulate {
     private long from = 1;
     private int shrinkSeconds = 20;
     private boolean trace;
+    private boolean loadOnly;
     private Set<Integer> only = Set.of();
 
     private Simulate(PrintStream out) {
@@ -36,7 +40,8 @@ public final class Simulate {
      * Runs the seeds in order and prints their statistics, with totals on the last line. Exits with
      * 1 if a seed fails or required coverage is missing, and with 2 for an unknown option.
      *
-     * @param arguments {@code [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]}
+     * @param arguments {@code [--seeds N] [--from S] [--only 1,5,9] [--trace] [--shrink SECONDS]
+     *     [--load]}
      */
     public static void main(String[] arguments) {
         System.exit(run(arguments, System.out));
@@ -48,7 +53,7 @@ public final class Simulate {
             out.println(USAGE);
             return 2;
         }
-        return command.run();
+        return command.loadOnly ? command.runLoads() : command.run();
     }
 
     private boolean parse(String[] arguments) {
@@ -56,6 +61,10 @@ public final class Simulate {
             String option = arguments[i];
             if (option.equals("--trace")) {
                 trace = true;
+                continue;
+            }
+            if (option.equals("--load")) {
+                loadOnly = true;
                 continue;
             }
             if (i + 1 == arguments.length) {
@@ -97,7 +106,27 @@ public final class Simulate {
         return failed.isEmpty() && !blind ? 0 : 1;
     }
 
-    private void runOne(long seed) {
+    private int runLoads() {
+        for (long seed = from; seed < from + seeds; seed++) {
+            try {
+                VirtualTime time = simulation(seed).runLoad();
+                out.printf(
+                        "seed %d: %s virtual, %d events, reached %s, trace %s%n",
+                        seed,
+                        VirtualTime.seconds(time.now()),
+                        time.trace().events(),
+                        LoadSimulation.reachedGoals(time),
+                        time.trace());
+            } catch (SimulationFailure failure) {
+                failed.add(seed);
+                out.println("VIOLATION " + failure.getMessage());
+            }
+        }
+        out.printf("%d load runs, %d violations %s%n", seeds, failed.size(), failed);
+        return failed.isEmpty() ? 0 : 1;
+    }
+
+    private RaftSimulation simulation(long seed) {
         RaftSimulation simulation = new RaftSimulation(seed);
         if (trace) {
             simulation.keepEvents(TRACED_EVENTS);
@@ -105,6 +134,11 @@ public final class Simulate {
         if (!only.isEmpty()) {
             simulation.only(only);
         }
+        return simulation;
+    }
+
+    private void runOne(long seed) {
+        RaftSimulation simulation = simulation(seed);
         try {
             SimulationReport report = simulation.run();
             reports.add(report);

@@ -16,7 +16,7 @@ public final class SimulationFailure extends AssertionError {
     SimulationFailure(
             long seed,
             String replay,
-            FaultPlan plan,
+            String plan,
             List<FaultAction> actions,
             String recent,
             Throwable cause) {

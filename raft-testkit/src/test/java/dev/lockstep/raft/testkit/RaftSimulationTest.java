@@ -63,6 +63,18 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    void loadOptionRunsOnlyTheLoadRunOfEverySeed() {
+        ByteArrayOutputStream printed = new ByteArrayOutputStream();
+        String[] arguments = {"--load", "--seeds", "2"};
+        int exit = Simulate.run(arguments, new PrintStream(printed, true, StandardCharsets.UTF_8));
+        assertThat(printed.toString(StandardCharsets.UTF_8))
+                .contains("load: caught up", "2 load runs, 0 violations")
+                .doesNotContain("elections");
+        assertThat(exit).isZero();
+    }
+
+    @Test
     void aRunOfOneNodeWorksToo() {
         assertThat(new RaftSimulation(2, FaultPlan.none(1)).run().ok()).isGreaterThan(1_000);
     }
