@@ -401,7 +401,7 @@ public final class Replica implements SnapshotOwner {
         reportBusy(now);
         gate.update(now);
         expire(now);
-        followLogTime(now);
+        followLogTime();
         runEffects(() -> offer(now));
         reads.run(applyTracker.submittedIndex(), applier.queries()::query);
         updateView();
@@ -438,7 +438,9 @@ public final class Replica implements SnapshotOwner {
         publisher.updateLeadership(established ? core.term() : 0);
     }
 
-    private void followLogTime(long now) {
+    /** Reads both clocks together, or the time spent in this turn would count as an offset. */
+    private void followLogTime() {
+        long now = host.clock().nanoTime();
         long wallMillis = host.clock().wallMillis();
         long logMillis = logTime.advance(now, wallMillis);
         logTime.askLeaderIfDue(now);
