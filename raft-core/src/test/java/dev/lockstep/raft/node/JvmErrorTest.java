@@ -116,6 +116,21 @@ class JvmErrorTest {
     }
 
     @Test
+    void recursiveRetryOfARejectedCallDoesNotStopTheHost() throws Exception {
+        try (RaftHost host = builder().start()) {
+            RaftGroup group = ready(host, new SumMachine());
+
+            assertThat(failureOf(retry(group, Payload.wrap(new byte[16 << 20]))))
+                    .hasMessageContaining("retried recursively");
+            assertThat(get(group.propose(ONE))).isEqualTo(ONE);
+        }
+    }
+
+    private static CompletableFuture<Payload> retry(RaftGroup group, Payload command) {
+        return group.propose(command).exceptionallyCompose(cause -> retry(group, command));
+    }
+
+    @Test
     void lackOfMemoryInTheLogIsNotBlamedOnTheDisk() throws Exception {
         try (RaftHost host = builder().start()) {
             RaftGroup group = ready(host, new SumMachine());

@@ -282,7 +282,7 @@ public final class Applier {
         long startNanos = clock.nanoTime();
         for (int i = 0; i < entries.size() && !stopped; i++) {
             applyEntry(entries.get(i), waiting[i]);
-            startNanos = measure(startNanos);
+            startNanos = recordCost(startNanos);
             load.reached(entries.get(i).index());
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
         }
@@ -300,7 +300,7 @@ public final class Applier {
     }
 
     /** Records the time of an entry, including its callbacks, and returns when it ended. */
-    private long measure(long startNanos) {
+    private long recordCost(long startNanos) {
         long now = clock.nanoTime();
         if (machineRan) {
             machineRan = false;

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.spi.EventLoop;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailStop {
     private final OpenCalls calls = new OpenCalls();
+    private final RecursionLimit recursion = new RecursionLimit();
     private volatile @Nullable Throwable cause;
     private volatile Runnable onFailure = () -> {};
 
@@ -66,8 +68,9 @@ public final class FailStop {
 
     /** Runs a call on the application's thread. A JVM error stops the host and is rethrown. */
     public <T> T call(Supplier<T> call) {
+        T result;
         try {
-            return call.get();
+            result = call.get();
         } catch (VirtualMachineError | LinkageError e) {
             // Not through fail(): the stack may be too full for a method call.
             if (cause == null) {
@@ -76,6 +79,10 @@ public final class FailStop {
             }
             throw e;
         }
+        if (result instanceof CompletableFuture<?> future && future.isCompletedExceptionally()) {
+            recursion.rejected();
+        }
+        return result;
     }
 
     /** Like {@link #call}, for a call without a result. */
