@@ -23,7 +23,8 @@ final class CoverageGoals {
             List.of(
                     "full disk: a vote is written",
                     "group removed though its log names it",
-                    "joint configuration left by a successor");
+                    "joint configuration left by a successor",
+                    "load: caught up from the log");
 
     private static final List<String> CONDITIONS =
             List.of(
