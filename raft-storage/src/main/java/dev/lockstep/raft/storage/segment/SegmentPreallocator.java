@@ -22,6 +22,7 @@ public final class SegmentPreallocator implements Closeable {
 
     private final SegmentFactory factory;
     private final SpareFiles spares;
+    private final BackgroundDeleter deleter;
     private final int blocks;
     private final RandomGenerator random;
     private final Executor executor;
@@ -54,6 +55,7 @@ public final class SegmentPreallocator implements Closeable {
             Executor executor) {
         this.factory = factory;
         this.spares = spares;
+        this.deleter = spares.deleterOn(executor);
         this.blocks = blocks;
         this.random = random;
         this.executor = executor;
@@ -65,12 +67,12 @@ public final class SegmentPreallocator implements Closeable {
 
     /** Returns the number of spare files. */
     public int spares() {
-        return spares.size();
+        return spares.size() + deleter.pending();
     }
 
     /** Removes the segment's name durably. Its file may be recycled. */
     public void free(Segment segment, boolean mayReuse) throws IOException {
-        spares.free(segment, mayReuse);
+        spares.free(segment, mayReuse, deleter);
     }
 
     /** Adopts an unused segment that an earlier process preallocated. */
@@ -200,6 +202,7 @@ public final class SegmentPreallocator implements Closeable {
     /** Waits for a running preallocation, so that the directory can be unlocked. */
     @Override
     public void close() throws IOException {
+        deleter.close();
         CompletableFuture<Segment> last = next;
         next = null;
         // A failure is harmless: the segment was never used, and the next open removes its remains.

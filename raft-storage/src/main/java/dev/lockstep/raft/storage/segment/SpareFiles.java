@@ -5,6 +5,7 @@ import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Locale;
+import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,6 +24,9 @@ public final class SpareFiles {
 
     /** Further freed segments are deleted. */
     static final int MAX_COUNT = 4;
+
+    /** Smaller files are deleted at once. */
+    static final int MIN_DEFERRED_BYTES = 4 << 20;
 
     private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.spare");
 
@@ -68,15 +72,24 @@ public final class SpareFiles {
         }
     }
 
+    BackgroundDeleter deleterOn(Executor executor) {
+        return new BackgroundDeleter(disk, executor);
+    }
+
     int size() {
         return names.size();
     }
 
-    /** Renames the segment to a spare file or deletes it, durably. */
-    void free(Segment segment, boolean mayKeep) throws IOException {
+    /**
+     * Renames the segment to a spare file or deletes it, durably.
+     *
+     * @param mayKeep whether the log's limit allows for another spare file
+     */
+    void free(Segment segment, boolean mayKeep, BackgroundDeleter deleter) throws IOException {
         String spare = name(segment.sequence());
         boolean keep = mayKeep && names.size() < MAX_COUNT && segment.fileBytes() == bytes;
-        if (keep) {
+        boolean deferred = mayKeep && segment.fileBytes() >= MIN_DEFERRED_BYTES;
+        if (keep || deferred) {
             disk.rename(segment.name(), spare);
         } else {
             disk.delete(segment.name());
@@ -84,6 +97,8 @@ public final class SpareFiles {
         disk.syncDirectory();
         if (keep) {
             names.add(spare);
+        } else if (deferred) {
+            deleter.delete(spare);
         }
     }
 

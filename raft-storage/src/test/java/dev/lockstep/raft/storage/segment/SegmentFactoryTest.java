@@ -58,6 +58,25 @@ class SegmentFactoryTest {
     }
 
     @Test
+    void largeSegmentsAreDeletedInTheBackgroundOrAtTheNextOpen() throws IOException {
+        int blocks = SpareFiles.MIN_DEFERRED_BYTES / Blocks.BYTES;
+        supply.free(maker.create(1, 9, blocks, null), true);
+        assertThat(disk.afterCrash(CrashDisk.Survival.nothing()).list())
+                .containsExactly(SpareFiles.name(1));
+        assertThat(supply.spares()).isOne();
+        work();
+        assertThat(disk.list()).isEmpty();
+        assertThat(supply.spares()).isZero();
+
+        supply.free(maker.create(2, 9, blocks, null), true);
+        supply.close();
+        work();
+        assertThat(disk.list()).containsExactly(SpareFiles.name(2));
+        new SpareFiles(disk, BLOCKS).recover();
+        assertThat(disk.list()).isEmpty();
+    }
+
+    @Test
     void aSegmentThatDoesNotFitIsRefusedBeforeAnythingIsWritten() throws IOException {
         long bytes = (long) BLOCKS * Blocks.BYTES;
         SegmentFactory tight = new SegmentFactory(new Sized(disk, bytes - 1), new UUID(1, 2));
