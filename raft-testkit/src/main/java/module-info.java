@@ -15,6 +15,7 @@ module dev.lockstep.raft.testkit {
     exports dev.lockstep.raft.testkit.cluster;
     exports dev.lockstep.raft.testkit.disk;
     exports dev.lockstep.raft.testkit.net;
+    exports dev.lockstep.raft.testkit.report;
     exports dev.lockstep.raft.testkit.scenario;
     exports dev.lockstep.raft.testkit.sim;
 }
