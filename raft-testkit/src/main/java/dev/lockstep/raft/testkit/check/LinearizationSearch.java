@@ -18,11 +18,13 @@ import java.util.Map;
  */
 final class LinearizationSearch<S, I, O> {
     private static final int SHOWN = 12;
+    private static final int NO_CANDIDATE = Integer.MAX_VALUE;
 
     private final Model<S, I, O> model;
     private final List<Operation<I, O>> operations;
     private final int maxUnknownsInARow;
     private final long maxSteps;
+    private final long maxBytes;
     private final EventList events;
     private final int[] unknowns;
     private final int[] sameUnknownBefore;
@@ -36,17 +38,20 @@ final class LinearizationSearch<S, I, O> {
     private int missing;
     private int fewestMissing = Integer.MAX_VALUE;
     private String furthest = "";
+    private long latestBlockedReturn = Long.MIN_VALUE;
 
     LinearizationSearch(
             Model<S, I, O> model,
             List<Operation<I, O>> operations,
             int maxUnknownsInARow,
-            long maxSteps) {
+            long maxSteps,
+            long maxBytes) {
         this.model = model;
         this.operations =
                 operations.stream().sorted(Comparator.comparingLong(Operation::invoked)).toList();
         this.maxUnknownsInARow = maxUnknownsInARow;
         this.maxSteps = maxSteps;
+        this.maxBytes = maxBytes;
         this.events = new EventList(this.operations);
         this.unknowns = events.unknowns();
         this.sameUnknownBefore = sameBefore(unknowns);
@@ -54,6 +59,19 @@ final class LinearizationSearch<S, I, O> {
         this.unknownsUsed = new OperationSet(unknowns.length);
         this.state = model.initial();
         this.missing = operations.size() - unknowns.length;
+    }
+
+    /** Drops the operations that neither changed nor observed the state. */
+    static <I, O> List<Operation<I, O>> relevant(Model<?, I, O> model, List<Operation<I, O>> all) {
+        return all.stream()
+                .filter(
+                        operation ->
+                                switch (operation.outcome()) {
+                                    case OK -> true;
+                                    case FAILED -> false;
+                                    case UNKNOWN -> !model.readOnly(operation.input());
+                                })
+                .toList();
     }
 
     Verdict run() {
@@ -65,20 +83,43 @@ final class LinearizationSearch<S, I, O> {
                         steps,
                         "search abandoned after " + steps + " steps; " + furthest);
             }
+            if (seen.bytes() > maxBytes) {
+                return new Verdict(
+                        Verdict.Kind.UNDECIDED,
+                        steps,
+                        "search abandoned at its memory limit of "
+                                + maxBytes
+                                + " bytes; "
+                                + furthest);
+            }
             int next = takeOneFrom(candidate);
             if (next >= 0) {
                 candidate = 0;
                 continue;
             }
             noteFurthest();
+            latestBlockedReturn = Math.max(latestBlockedReturn, events.firstReturn());
             Choice<S> last = path.poll();
             if (last == null) {
                 return new Verdict(Verdict.Kind.VIOLATED, steps, furthest);
             }
             undo(last);
-            candidate = last.candidate + 1;
+            candidate = isRead(last) ? NO_CANDIDATE : last.candidate + 1;
         }
         return new Verdict(Verdict.Kind.LINEARIZABLE, steps, "");
+    }
+
+    /** After a violation, returns the position of the first return that no valid order reaches. */
+    long latestBlockedReturn() {
+        return latestBlockedReturn;
+    }
+
+    /**
+     * A read that can be next can be moved to the front of any valid order. So if no order starts
+     * with it, none exists, and the other candidates need not be tried.
+     */
+    private boolean isRead(Choice<S> choice) {
+        return !choice.unknown && model.readOnly(operations.get(choice.index).input());
     }
 
     /**

@@ -68,6 +68,10 @@ final class OperationSet {
             return true;
         }
 
+        int windowBytes() {
+            return window.length * Long.BYTES;
+        }
+
         private long word(int at) {
             if (at < full) {
                 return FULL;

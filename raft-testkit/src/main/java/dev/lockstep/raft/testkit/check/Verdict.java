@@ -13,7 +13,7 @@ public record Verdict(Kind kind, long steps, String explanation) {
         LINEARIZABLE,
         /** No valid order of the operations produces the observed results. */
         VIOLATED,
-        /** The search reached its step limit. */
+        /** The search reached its step limit or its memory limit. */
         UNDECIDED
     }
 
