@@ -13,10 +13,17 @@ import java.util.List;
  * @param failed the number that had no effect
  * @param unknown the number with an unknown outcome
  * @param explanation a diagnosis; empty if the check passed
- * @param involved the few operations that show a violation, ending with the one whose result is
+ * @param involved the few operations that show a violation, starting with the one whose result is
  *     impossible; otherwise empty
  */
-public record CheckResult(String workload, Verdict.Kind kind, long ok, long failed, long unknown, String explanation, List<Call> involved) {
+public record CheckResult(
+        String workload,
+        Verdict.Kind kind,
+        long ok,
+        long failed,
+        long unknown,
+        String explanation,
+        List<Call> involved) {
     /** Copies the operations. */
     public CheckResult {
         involved = List.copyOf(involved);
