@@ -27,6 +27,7 @@ final class Nemesis {
     private final LinkFaults links;
     private final MachineFaults machines;
     private final RecoveryPhases lasting;
+    private @Nullable FaultLog log;
 
     Nemesis(SimulatedCluster cluster, Workload<?, ?> workload) {
         this.cluster = cluster;
@@ -61,6 +62,10 @@ final class Nemesis {
         members.watch();
     }
 
+    void logTo(FaultLog faultLog) {
+        log = faultLog;
+    }
+
     /** Returns how often each fault was injected. */
     Map<FaultKind, Integer> counts() {
         return counts;
@@ -76,6 +81,9 @@ final class Nemesis {
         }
         time.recent().note(() -> "fault: " + action + " on " + machine.node());
         counts.merge(action.kind(), 1, Integer::sum);
+        if (log != null) {
+            log.injected(action, machine.node());
+        }
         SeededRandom dice = new SeededRandom(action.dice());
         long lasts = action.lastsNanos();
         NodeId node = machine.node();
@@ -195,6 +203,9 @@ final class Nemesis {
 
     /** See {@link RecoveryPhases#leaveMinorityBroken}. */
     List<SimulatedMachine> leaveMinorityBroken() {
+        if (log != null) {
+            log.minorityBroken();
+        }
         return lasting.leaveMinorityBroken();
     }
 
@@ -204,6 +215,9 @@ final class Nemesis {
     }
 
     void healAll() {
+        if (log != null) {
+            log.allHealed();
+        }
         lasting.healAll();
     }
 }

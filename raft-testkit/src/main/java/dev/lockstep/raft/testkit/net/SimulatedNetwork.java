@@ -271,7 +271,7 @@ public final class SimulatedNetwork {
             time.recent().note(() -> wire.link + " lost " + message);
             return;
         }
-        time.recent().note(() -> wire.link + " " + message);
+        time.recent().sent(wire.link.from(), wire.link.to(), envelope);
         watch.accept(envelope);
         SimulatedTransport target = started.get(wire.link.to());
         ThrottledConnection throttled = from.throttled(wire);
@@ -331,6 +331,7 @@ public final class SimulatedNetwork {
         SimulatedTransport now = started.get(wire.link.to());
         boolean sameConnection = now == target && now != null && now.isConnectedTo(from);
         if (now != null && (faults.outlivesConnections() || sameConnection)) {
+            time.recent().arrived(wire.link.from(), wire.link.to(), envelope);
             now.deliver(codec.roundTrip(trimmed(envelope), wire.link.to()));
         } else {
             dropped++;

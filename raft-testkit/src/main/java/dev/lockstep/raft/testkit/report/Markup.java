@@ -42,8 +42,12 @@ final class Markup {
     /** Spells out characters that are invisible, break or reorder a line, or have no UTF-8 form. */
     static void appendVisibly(StringBuilder text, int codePoint) {
         switch (Character.getType(codePoint)) {
-            case Character.CONTROL, Character.FORMAT, Character.SURROGATE, Character.LINE_SEPARATOR,
-                    Character.PARAGRAPH_SEPARATOR -> text.append(String.format("\\u%04x", codePoint));
+            case Character.CONTROL,
+                    Character.FORMAT,
+                    Character.SURROGATE,
+                    Character.LINE_SEPARATOR,
+                    Character.PARAGRAPH_SEPARATOR ->
+                    text.append(String.format("\\u%04x", codePoint));
             default -> text.appendCodePoint(codePoint);
         }
     }
@@ -53,7 +57,8 @@ final class Markup {
         if (text.codePointCount(0, text.length()) <= limit) {
             return text;
         }
-        return text.substring(0, text.offsetByCodePoints(0, limit / 2)) + "…"
+        return text.substring(0, text.offsetByCodePoints(0, limit / 2))
+                + "…"
                 + text.substring(text.offsetByCodePoints(text.length(), -(limit - 1) / 2));
     }
 
@@ -86,8 +91,14 @@ final class Markup {
     /** Formats a time in the run as minutes and seconds, such as {@code 12:03.250}. */
     static String instant(long nanos, int decimals) {
         long time = Math.abs(nanos);
-        String text = String.format(Locale.ROOT, "%s%d:%02d.%09d", nanos < 0 ? "-" : "",
-                time / SECOND / 60, time / SECOND % 60, time % SECOND);
+        String text =
+                String.format(
+                        Locale.ROOT,
+                        "%s%d:%02d.%09d",
+                        nanos < 0 ? "-" : "",
+                        time / SECOND / 60,
+                        time / SECOND % 60,
+                        time % SECOND);
         return text.substring(0, text.length() - (decimals == 0 ? 10 : 9 - decimals));
     }
 

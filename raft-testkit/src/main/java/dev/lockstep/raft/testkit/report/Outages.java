@@ -18,7 +18,8 @@ final class Outages {
 
     /** Returns one gap per fault, in order of injection. The success times must be sorted. */
     static List<Gap> perFault(List<Fault> faults, long[] successes, long runEndNanos) {
-        List<Fault> sorted = faults.stream().sorted(Comparator.comparingLong(Fault::startNanos)).toList();
+        List<Fault> sorted =
+                faults.stream().sorted(Comparator.comparingLong(Fault::startNanos)).toList();
         long[] starts = sorted.stream().mapToLong(Fault::startNanos).toArray();
         List<Gap> gaps = new ArrayList<>();
         for (Fault fault : sorted) {
@@ -35,15 +36,21 @@ final class Outages {
         for (Gap gap : gaps) {
             kinds.computeIfAbsent(gap.fault().kind(), kind -> new ArrayList<>()).add(gap);
         }
-        return kinds.values().stream().map(Outages::summarize)
-                .sorted(Comparator.comparing(Outage::longest).reversed()).toList();
+        return kinds.values().stream()
+                .map(Outages::summarize)
+                .sorted(Comparator.comparing(Outage::longest).reversed())
+                .toList();
     }
 
     private static Outage summarize(List<Gap> gaps) {
         gaps.sort(Comparator.comparingLong(Gap::nanos));
         Gap longest = gaps.get(gaps.size() - 1);
-        return new Outage(longest.fault().kind(), gaps.size(), Duration.ofNanos(gaps.get(gaps.size() / 2).nanos()),
-                Duration.ofNanos(longest.nanos()), Duration.ofNanos(longest.startNanos()));
+        return new Outage(
+                longest.fault().kind(),
+                gaps.size(),
+                Duration.ofNanos(gaps.get(gaps.size() / 2).nanos()),
+                Duration.ofNanos(longest.nanos()),
+                Duration.ofNanos(longest.startNanos()));
     }
 
     private static Gap longest(Fault fault, long[] successes, long untilNanos) {

@@ -32,8 +32,16 @@ final class ReportPage {
         this.run = new TimeAxis(0, endNanos);
         this.gaps = Outages.perFault(faults, samples.successTimes(), endNanos);
         this.leaders = leaderSpans(leaders, endNanos);
-        this.faults = faults.stream()
-                .map(each -> span(each.kind(), each.description(), each.startNanos(), each.endNanos())).toList();
+        this.faults =
+                faults.stream()
+                        .map(
+                                each ->
+                                        span(
+                                                each.kind(),
+                                                each.description(),
+                                                each.startNanos(),
+                                                each.endNanos()))
+                        .toList();
     }
 
     private static List<RunChart.Span> leaderSpans(List<LeaderChange> changes, long endNanos) {
@@ -60,13 +68,16 @@ final class ReportPage {
     }
 
     String render(String title, Result result, Map<String, String> details, List<Check> checks) {
-        html.add("""
+        html.add(
+                """
                 <!DOCTYPE html>
                 <html lang='en'><head><meta charset='utf-8'>
                 <meta http-equiv='Content-Security-Policy' content="default-src 'none'; style-src 'unsafe-inline'">
                 <meta name='viewport' content='width=device-width, initial-scale=1'>
                 <title>{}: {}</title>
-                """, result, title);
+                """,
+                result,
+                title);
         html.add("<style>").add(Stylesheet.CSS).add("</style></head><body>\n");
         html.add("<h1><span class='badge {}'>{}</span> {}</h1><dl>", result, result, title);
         details.forEach((name, value) -> html.add("<div><dt>{}<dd>{}</div>", name, value));
@@ -104,11 +115,20 @@ final class ReportPage {
         if (checks.isEmpty()) {
             html.add("No checks ran.");
         }
-        for (Check check : checks.stream().sorted(Comparator.comparing(Check::result).reversed()).toList()) {
-            html.add("<div class='check'><span class='badge {}'>{}</span> <b>{}</b> ", check.result(), check.result(), check.name());
+        for (Check check :
+                checks.stream().sorted(Comparator.comparing(Check::result).reversed()).toList()) {
+            html.add(
+                    "<div class='check'><span class='badge {}'>{}</span> <b>{}</b> ",
+                    check.result(),
+                    check.result(),
+                    check.name());
             if (!check.explanation().isBlank()) {
-                html.add(check.result() == Result.PASSED ? "<span class='note'>{}</span>" : "<pre>{}</pre>",
-                        Markup.abbreviate(check.explanation().replace("\r\n", "\n"), MAX_EXPLANATION_LENGTH));
+                html.add(
+                        check.result() == Result.PASSED
+                                ? "<span class='note'>{}</span>"
+                                : "<pre>{}</pre>",
+                        Markup.abbreviate(
+                                check.explanation().replace("\r\n", "\n"), MAX_EXPLANATION_LENGTH));
             }
             if (!check.involved().isEmpty()) {
                 ViolationTimeline.draw(html, check.involved());
@@ -137,7 +157,8 @@ final class ReportPage {
     }
 
     private void outages() {
-        html.add("""
+        html.add(
+                """
                 <h2>Longest outage per fault</h2><div class='card'><table>
                 <tr><th>Fault<th class='number'>Injected<th class='number'>Median outage
                 <th class='number'>Longest outage<th class='number'>At<th class='bars'>
@@ -146,24 +167,35 @@ final class ReportPage {
         long longest = Math.max(1, outages.get(0).longest().toNanos());
         for (Outage outage : outages) {
             html.add("<tr><td>{}", outage.kind());
-            numbers(count(outage.faults()), duration(outage.median()), duration(outage.longest()), instant(outage.longestAt().toNanos(), 1));
-            html.add("<td><div class='bar fault' style='width:{}%'></div>\n", 100.0 * outage.longest().toNanos() / longest);
+            numbers(
+                    count(outage.faults()),
+                    duration(outage.median()),
+                    duration(outage.longest()),
+                    instant(outage.longestAt().toNanos(), 1));
+            html.add(
+                    "<td><div class='bar fault' style='width:{}%'></div>\n",
+                    100.0 * outage.longest().toNanos() / longest);
         }
-        html.add("""
+        html.add(
+                """
                 </table><p class='note'>A fault's outage is the longest interval in which no operation succeeded,
                 during the fault or the recovery from it. Overlapping faults share their outages.</p></div>
                 """);
     }
 
     private void schedule() {
-        html.add("""
+        html.add(
+                """
                 <details><summary>All faults in order</summary><div class='card'><table>
                 <tr><th>Fault<th>Description<th class='number'>Start<th class='number'>Duration<th class='number'>Outage
                 """);
         for (Outages.Gap gap : gaps) {
             Fault fault = gap.fault();
             html.add("\n<tr><td>{}<td>{}", fault.kind(), fault.description());
-            numbers(instant(fault.startNanos(), 3), duration((double) (fault.endNanos() - fault.startNanos())), duration((double) gap.nanos()));
+            numbers(
+                    instant(fault.startNanos(), 3),
+                    duration((double) (fault.endNanos() - fault.startNanos())),
+                    duration((double) gap.nanos()));
         }
         html.add("</table></div></details>\n");
     }

@@ -33,7 +33,9 @@ final class RunChart {
     }
 
     private static List<Span> visible(List<Span> spans, TimeAxis axis) {
-        return spans.stream().filter(span -> axis.overlaps(span.startNanos(), span.endNanos())).toList();
+        return spans.stream()
+                .filter(span -> axis.overlaps(span.startNanos(), span.endNanos()))
+                .toList();
     }
 
     void draw(Samples samples) {
@@ -100,7 +102,9 @@ final class RunChart {
     }
 
     private static double[] logLatencies(List<Samples.Bucket> buckets, int percentile) {
-        return buckets.stream().mapToDouble(each -> Math.log10(Math.max(1_000, each.latencyNanos(percentile)))).toArray();
+        return buckets.stream()
+                .mapToDouble(each -> Math.log10(Math.max(1_000, each.latencyNanos(percentile))))
+                .toArray();
     }
 
     /** Leaves a gap where no operation succeeded. */
@@ -110,7 +114,10 @@ final class RunChart {
         for (int i = 0; i < values.length; i++) {
             if (!Double.isNaN(values[i])) {
                 boolean starts = i == 0 || Double.isNaN(values[i - 1]);
-                svg.add(starts ? "M{} {}h.1" : "L{} {}", TimeAxis.LEFT + i * width + width / 2, y((values[i] - low) / range));
+                svg.add(
+                        starts ? "M{} {}h.1" : "L{} {}",
+                        TimeAxis.LEFT + i * width + width / 2,
+                        y((values[i] - low) / range));
             }
         }
         svg.add("'/>");
@@ -126,9 +133,13 @@ final class RunChart {
             rule(PLOT_TOP + i * LANE_HEIGHT + LANE_HEIGHT / 2, Markup.abbreviate(lanes.get(i), 24));
         }
         for (Span span : spans) {
-            svg.add("<rect class='{}' x='{}' y='{}' width='{}' height='10'><title>{}</title></rect>",
-                    style, axis.x(span.startNanos()), PLOT_TOP + lanes.indexOf(span.lane()) * LANE_HEIGHT + 3,
-                    axis.width(span.startNanos(), span.endNanos()), span.tooltip());
+            svg.add(
+                    "<rect class='{}' x='{}' y='{}' width='{}' height='10'><title>{}</title></rect>",
+                    style,
+                    axis.x(span.startNanos()),
+                    PLOT_TOP + lanes.indexOf(span.lane()) * LANE_HEIGHT + 3,
+                    axis.width(span.startNanos(), span.endNanos()),
+                    span.tooltip());
         }
         svg.add("</svg>\n");
     }
@@ -150,7 +161,13 @@ final class RunChart {
         svg.add("<tspan class='shade' dx='14'>■</tspan> fault</text><path class='shade' d='");
         for (Span fault : faults) {
             double x = axis.x(fault.startNanos());
-            svg.add("M{} {}h{}V{}H{}z", x, PLOT_TOP, axis.width(fault.startNanos(), fault.endNanos()), PLOT_BOTTOM, x);
+            svg.add(
+                    "M{} {}h{}V{}H{}z",
+                    x,
+                    PLOT_TOP,
+                    axis.width(fault.startNanos(), fault.endNanos()),
+                    PLOT_BOTTOM,
+                    x);
         }
         svg.add("'/>");
     }

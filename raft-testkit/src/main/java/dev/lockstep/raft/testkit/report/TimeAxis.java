@@ -35,8 +35,11 @@ record TimeAxis(long fromNanos, long toNanos) {
         if (least <= 10 * SECOND) {
             return roundUp((double) least);
         }
-        return LongStream.of(15, 30, 60, 120, 300, 600, 900, 1_800).map(seconds -> seconds * SECOND)
-                .filter(step -> step >= least).findFirst().orElse(HOUR * roundUp(least / (double) HOUR));
+        return LongStream.of(15, 30, 60, 120, 300, 600, 900, 1_800)
+                .map(seconds -> seconds * SECOND)
+                .filter(step -> step >= least)
+                .findFirst()
+                .orElse(HOUR * roundUp(least / (double) HOUR));
     }
 
     /** Rounds up to 1, 2 or 5 times a power of ten. */
@@ -55,7 +58,11 @@ record TimeAxis(long fromNanos, long toNanos) {
         for (long tick = (fromNanos + step - 1) / step; tick <= toNanos / step; tick++) {
             double x = x(tick * step);
             svg.add("<path class='grid' d='M{} {}V{}'/>", x, top, bottom);
-            svg.add("<text class='mid' x='{}' y='{}'>{}</text>", x, bottom + 15, instant(tick * step, decimals));
+            svg.add(
+                    "<text class='mid' x='{}' y='{}'>{}</text>",
+                    x,
+                    bottom + 15,
+                    instant(tick * step, decimals));
         }
     }
 }
