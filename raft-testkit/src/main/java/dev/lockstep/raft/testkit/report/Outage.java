@@ -8,7 +8,7 @@ import java.time.Duration;
  * <p>A fault's outage is the longest interval in which no operation of any client succeeded,
  * between the fault's start and the start of the first fault after its end. This includes recovery.
  * An interval that is in progress when the fault ends counts until the next success, or else until
- * the end of the run. Overlapping faults are each charged for the interval that they share.
+ * the last operation returns. Overlapping faults are each charged for the interval that they share.
  *
  * @param kind the kind of fault
  * @param faults how many faults of this kind were injected

@@ -16,17 +16,23 @@ final class Outages {
 
     private Outages() {}
 
-    /** Returns one gap per fault, in order of injection. The success times must be sorted. */
-    static List<Gap> perFault(List<Fault> faults, long[] successes, long runEndNanos) {
+    /** Returns one gap per fault, in order of injection. */
+    static List<Gap> perFault(List<Fault> faults, Samples samples) {
+        long[] successes = samples.successTimes();
+        long endNanos = samples.lastReturnNanos();
         List<Fault> sorted =
                 faults.stream().sorted(Comparator.comparingLong(Fault::startNanos)).toList();
         long[] starts = sorted.stream().mapToLong(Fault::startNanos).toArray();
         List<Gap> gaps = new ArrayList<>();
         for (Fault fault : sorted) {
             long lastActive = Math.max(fault.startNanos(), fault.endNanos() - 1);
-            long nextFault = firstAfter(starts, lastActive, runEndNanos);
-            long nextSuccess = firstAfter(successes, lastActive, runEndNanos);
-            gaps.add(longest(fault, successes, Math.max(nextFault, nextSuccess)));
+            long nextFault = firstAfter(starts, lastActive, endNanos);
+            long nextSuccess = firstAfter(successes, lastActive, endNanos);
+            gaps.add(
+                    longest(
+                            fault,
+                            successes,
+                            Math.min(endNanos, Math.max(nextFault, nextSuccess))));
         }
         return gaps;
     }

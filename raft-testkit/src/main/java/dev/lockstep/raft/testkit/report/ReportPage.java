@@ -30,7 +30,7 @@ final class ReportPage {
     ReportPage(Samples samples, List<Fault> faults, List<LeaderChange> leaders, long endNanos) {
         this.samples = samples;
         this.run = new TimeAxis(0, endNanos);
-        this.gaps = Outages.perFault(faults, samples.successTimes(), endNanos);
+        this.gaps = Outages.perFault(faults, samples);
         this.leaders = leaderSpans(leaders, endNanos);
         this.faults =
                 faults.stream()

@@ -145,7 +145,7 @@ final class RunChart {
     }
 
     private void open(String title, int bottom) {
-        svg.add("<svg viewBox='0 0 1090 {}' role='img' aria-label='{}'>", bottom + 24, title);
+        svg.add("<svg viewBox='0 0 1090 {}' role='img' aria-label='{}'>", bottom + 27, title);
         svg.add("<text class='heading' x='{}' y='20'>{}</text>", TimeAxis.LEFT, title);
         axis.draw(svg, PLOT_TOP, bottom);
     }

@@ -132,7 +132,7 @@ public final class RunReport {
 
     /** Returns the outages of each kind of fault, longest first. */
     public List<Outage> outages() {
-        return Outages.byKind(Outages.perFault(faults, samples.successTimes(), endNanos));
+        return Outages.byKind(Outages.perFault(faults, samples));
     }
 
     /** Returns the report as an HTML document. */

@@ -56,6 +56,10 @@ final class Samples {
         return size;
     }
 
+    long lastReturnNanos() {
+        return Arrays.stream(returns, 0, size).max().orElse(0);
+    }
+
     /** Returns the return times of successful operations in ascending order. */
     long[] successTimes() {
         LongStream.Builder times = LongStream.builder();

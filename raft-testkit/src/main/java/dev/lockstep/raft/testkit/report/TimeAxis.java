@@ -61,7 +61,7 @@ record TimeAxis(long fromNanos, long toNanos) {
             svg.add(
                     "<text class='mid' x='{}' y='{}'>{}</text>",
                     x,
-                    bottom + 15,
+                    bottom + 20,
                     instant(tick * step, decimals));
         }
     }

@@ -48,6 +48,14 @@ class RunReportTest {
     }
 
     @Test
+    void timeAfterTheClientsStoppedIsNoOutage() {
+        succeedAt(12, 13);
+        report.fault("kill", "", 10, 50).leader(90, "n1");
+
+        assertThat(report.outages()).containsExactly(outage("kill", 1, 2, 2, 10));
+    }
+
+    @Test
     void resultIsTheMostSevereOfAllChecks() {
         assertThat(report.result()).isEqualTo(Result.UNDECIDED);
         assertThat(report.check("a", Result.PASSED, "").result()).isEqualTo(Result.PASSED);
