@@ -26,6 +26,7 @@ final class Mutants {
               --beside S       CPU seconds of seeds for a mutant that a test catches. Default: 30.
               --from N         First seed. Default: 1.
               --list           List the mutants without running them.
+              --compile-only   Only compile each mutant, into raft-testkit/target/mutants/NUMBER/classes.
             """;
 
     private static final String ROW = "%4s  %-58s  %-66s %8s  %10s %6s %8s%n";
@@ -35,6 +36,7 @@ final class Mutants {
     private boolean tests = true;
     private boolean seeds = true;
     private boolean list;
+    private boolean compileOnly;
     private long budgetSeconds = 3_600;
     private long besideSeconds = 30;
     private long from = 1;
@@ -85,6 +87,10 @@ final class Mutants {
         }
         MutantRunner hunter = new MutantRunner(root, System.getProperty("java.class.path"));
         try {
+            if (compileOnly) {
+                compile(mutants);
+                return 0;
+            }
             evaluate(hunter, mutants);
         } catch (IllegalArgumentException | IllegalStateException e) {
             out.println(e.getMessage());
@@ -104,6 +110,7 @@ final class Mutants {
                 case "--simulate-only" -> tests = false;
                 case "--tests-only" -> seeds = false;
                 case "--list" -> list = true;
+                case "--compile-only" -> compileOnly = true;
                 case "--budget" -> budgetSeconds = (long) (60 * number(arguments, ++i));
                 case "--beside" -> besideSeconds = (long) number(arguments, ++i);
                 case "--from" -> from = (long) number(arguments, ++i);
@@ -147,17 +154,29 @@ final class Mutants {
         for (Mutant mutant : mutants) {
             mutant.applyTo(root); // fail early if a mutant no longer applies
         }
-        Path work = root.resolve("raft-testkit/target/mutants");
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
         try (MutantCompiler compiler =
                 new MutantCompiler(root, System.getProperty("java.class.path"))) {
             for (Mutant mutant : mutants) {
-                Path classes = work.resolve(mutant.id()).resolve("classes");
-                delete(classes.getParent());
-                compiler.compileModules(mutant, classes);
-                evaluate(hunter, mutant, classes);
+                evaluate(hunter, mutant, compile(compiler, mutant));
             }
         }
+    }
+
+    private void compile(List<Mutant> mutants) throws IOException {
+        try (MutantCompiler compiler =
+                new MutantCompiler(root, System.getProperty("java.class.path"))) {
+            for (Mutant mutant : mutants) {
+                out.println(mutant + ": " + compile(compiler, mutant));
+            }
+        }
+    }
+
+    private Path compile(MutantCompiler compiler, Mutant mutant) throws IOException {
+        Path classes = root.resolve("raft-testkit/target/mutants/" + mutant.id() + "/classes");
+        delete(classes.getParent());
+        compiler.compileModules(mutant, classes);
+        return classes;
     }
 
     private void evaluate(MutantRunner hunter, Mutant mutant, Path classes)
