@@ -37,4 +37,7 @@ interface Application<I, O> {
     List<Payload> finalQueries();
 
     Verdict check(List<Operation<I, O>> history);
+
+    /** Returns the operations that explain a violation, the offending one first. */
+    List<Operation<I, O>> counterexample(List<Operation<I, O>> history);
 }

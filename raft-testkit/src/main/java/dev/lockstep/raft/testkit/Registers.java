@@ -77,4 +77,9 @@ final class Registers implements Application<Call, Answer> {
     public Verdict check(List<Operation<Call, Answer>> history) {
         return new LinearizabilityChecker<>(new RegisterModel()).check(history);
     }
+
+    @Override
+    public List<Operation<Call, Answer>> counterexample(List<Operation<Call, Answer>> history) {
+        return new LinearizabilityChecker<>(new RegisterModel()).counterexample(history);
+    }
 }

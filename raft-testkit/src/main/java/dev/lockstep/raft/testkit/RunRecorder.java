@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.testkit.check.Operation;
+import dev.lockstep.raft.testkit.check.Verdict;
 import dev.lockstep.raft.testkit.report.RunReport;
 import dev.lockstep.raft.testkit.report.RunReport.Result;
 import dev.lockstep.raft.testkit.report.ShiVizTrace;
@@ -61,7 +62,10 @@ final class RunRecorder {
     }
 
     String write(String directory, long seed, String replay, String cause) {
-        List<? extends Operation<?, ?>> involved = List.of();
+        List<? extends Operation<?, ?>> involved =
+                workload != null && cause.contains(Verdict.Kind.VIOLATED.name())
+                        ? counterexample(workload)
+                        : List.of();
         long endNanos = involved.isEmpty() ? time.now() : involved.get(0).returnedNanos();
         ShiVizTrace trace = events.traceUntil(endNanos);
         trace.local("simulator", VirtualTime.seconds(endNanos) + " FAILED: " + cause);
@@ -86,6 +90,10 @@ final class RunRecorder {
                     + DIRECTORY_PROPERTY
                     + " to a writable directory";
         }
+    }
+
+    private static <I, O> List<Operation<I, O>> counterexample(Workload<I, O> workload) {
+        return workload.application().counterexample(workload.history().operations());
     }
 
     private RunReport report(long seed, String replay) {

@@ -86,34 +86,38 @@ final class UserApplication implements Application<UserApplication.Request, Payl
     public Verdict check(List<Operation<Request, Payload>> history) {
         return model == null
                 ? new Verdict(Verdict.Kind.LINEARIZABLE, 0, "")
-                : check(model, history);
+                : checker(model).check(history);
     }
 
-    private static <S> Verdict check(
-            Model<S, Payload, Payload> model, List<Operation<Request, Payload>> history) {
+    @Override
+    public List<Operation<Request, Payload>> counterexample(
+            List<Operation<Request, Payload>> history) {
+        return model == null ? List.of() : checker(model).counterexample(history);
+    }
+
+    private static <S> LinearizabilityChecker<S, Request, Payload> checker(
+            Model<S, Payload, Payload> model) {
         return new LinearizabilityChecker<>(
-                        new Model<S, Request, Payload>() {
-                            @Override
-                            public S initial() {
-                                return model.initial();
-                            }
+                new Model<S, Request, Payload>() {
+                    @Override
+                    public S initial() {
+                        return model.initial();
+                    }
 
-                            @Override
-                            public @Nullable S step(
-                                    S state, Request input, @Nullable Payload output) {
-                                return model.step(state, input.payload(), output);
-                            }
+                    @Override
+                    public @Nullable S step(S state, Request input, @Nullable Payload output) {
+                        return model.step(state, input.payload(), output);
+                    }
 
-                            @Override
-                            public Object partition(Request input) {
-                                return model.partition(input.payload());
-                            }
+                    @Override
+                    public Object partition(Request input) {
+                        return model.partition(input.payload());
+                    }
 
-                            @Override
-                            public boolean readOnly(Request input) {
-                                return input.read();
-                            }
-                        })
-                .check(history);
+                    @Override
+                    public boolean readOnly(Request input) {
+                        return input.read();
+                    }
+                });
     }
 }
