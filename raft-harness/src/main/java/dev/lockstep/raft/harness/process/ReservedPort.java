@@ -1,7 +1,6 @@
 package dev.lockstep.raft.harness.process;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Locale;
@@ -12,11 +11,14 @@ import java.util.Locale;
  * <p>Linux lets several sockets bind a port if all set SO_REUSEADDR and none is listening yet. An
  * idle bound socket thus keeps the port from being assigned as an ephemeral port, while the server
  * can still listen on it. Other systems do not allow this, so there the port is released
- * immediately and the caller must be prepared to retry with another one.
+ * immediately.
  */
+@SuppressWarnings("AddressSelection") // a literal has one address
 final class ReservedPort implements AutoCloseable {
     private static final boolean CAN_HOLD =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux");
+
+    private static final String HOST = "127.0.0.1";
 
     private final Socket holder;
     private final int number;
@@ -24,11 +26,15 @@ final class ReservedPort implements AutoCloseable {
     ReservedPort() throws IOException {
         holder = new Socket();
         holder.setReuseAddress(true);
-        holder.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+        holder.bind(new InetSocketAddress(HOST, 0));
         number = holder.getLocalPort();
         if (!CAN_HOLD) {
             holder.close();
         }
+    }
+
+    InetSocketAddress address() {
+        return new InetSocketAddress(HOST, number);
     }
 
     int number() {

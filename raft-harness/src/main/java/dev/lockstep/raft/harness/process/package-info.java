@@ -1,7 +1,4 @@
-/**
- * Starts, kills, pauses and restarts server processes, and injects system call faults. Runs on the
- * test thread.
- */
+/** The backend that runs nodes as local processes, with a TCP proxy for each link. */
 @NullMarked
 package dev.lockstep.raft.harness.process;
 
