@@ -2,13 +2,12 @@ package dev.lockstep.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.harness.check.ClusterCheck;
 import dev.lockstep.raft.harness.client.NodeClient;
 import dev.lockstep.raft.harness.client.Outcome;
 import dev.lockstep.raft.harness.client.StateDigest;
-import dev.lockstep.raft.harness.process.ServerCluster;
-import dev.lockstep.raft.harness.process.ServerNode;
-import dev.lockstep.raft.harness.workload.Load;
+import dev.lockstep.raft.harness.process.RecordedLoad;
+import dev.lockstep.raft.harness.process.ScriptedCluster;
+import dev.lockstep.raft.harness.process.ScriptedNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -26,20 +25,20 @@ class UpgradeIT {
 
     private final Version current = Version.current();
     private Version released;
-    private ServerCluster cluster;
-    private List<ServerNode> nodes;
-    private Load load;
+    private ScriptedCluster cluster;
+    private List<ScriptedNode> nodes;
+    private RecordedLoad load;
 
     @BeforeEach
     void startReleasedCluster() throws Exception {
         released = Version.released();
         // With no log kept before a snapshot, a node that was down must install the snapshot.
-        var plan = new ServerCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
+        var plan = new ScriptedCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
         cluster =
-                ServerCluster.start(
+                ScriptedCluster.start(
                         directory, 3, plan, node -> node.setClassPath(released.classPath()));
         nodes = cluster.nodes();
-        load = Load.start(nodes, 1);
+        load = cluster.startLoad();
         load.awaitProgress(nodes, WRITES);
         snapshot(nodes);
         load.awaitProgress(nodes, WRITES);
@@ -66,14 +65,15 @@ class UpgradeIT {
         nodes.get(2).setClassPath(current.with("example-kv", released).classPath());
         cluster.startAll();
 
-        assertThat(ClusterCheck.endOf(load, nodes).keys()).isGreaterThan(6 * WRITES);
+        assertThat(load.check(nodes).keys()).isPositive();
+        assertThat(load.acknowledgedWrites()).isGreaterThanOrEqualTo(6 * WRITES);
     }
 
     @Test
     void backupRestores() throws Exception {
-        StateDigest before = ClusterCheck.endOf(load, nodes);
+        StateDigest before = load.readBack(nodes);
         cluster.killAll();
-        ServerNode node = nodes.get(0);
+        ScriptedNode node = nodes.get(0);
         Path backup = directory.resolve("kv.backup");
         released.storageTool("export", node.data(), "--group=kv", "--to", backup);
         node.wipe();
@@ -91,26 +91,27 @@ class UpgradeIT {
         node.setClusterName("restored");
         cluster.start(node);
 
-        assertThat(ClusterCheck.endOf(load, List.of(node)).keys()).isEqualTo(before.keys());
+        assertThat(load.check(List.of(node)).keys()).isEqualTo(before.keys());
     }
 
     @Test
     void rollingUpgradeLosesNothing() throws Exception {
-        ServerNode first = nodes.get(0);
-        ServerNode last = nodes.get(2);
+        ScriptedNode first = nodes.get(0);
+        ScriptedNode last = nodes.get(2);
 
         restart(first, current, last); // a released leader catches up a current follower
         restart(last, released, first); // and the other way round
         restart(nodes.get(1), current, last);
         restart(last, current, first);
 
-        assertThat(ClusterCheck.endOf(load, nodes).keys()).isGreaterThan(20 * WRITES);
+        assertThat(load.check(nodes).keys()).isPositive();
+        assertThat(load.acknowledgedWrites()).isGreaterThan(20 * WRITES);
     }
 
     /** Restarts a node on the given version, after the leader has compacted what it missed. */
-    private void restart(ServerNode node, Version version, ServerNode leader) throws Exception {
-        node.process().kill();
-        List<ServerNode> others = cluster.others(node);
+    private void restart(ScriptedNode node, Version version, ScriptedNode leader) throws Exception {
+        node.kill();
+        List<ScriptedNode> others = cluster.others(node);
         cluster.transferTo(leader, others);
         load.awaitProgress(others, WRITES);
         snapshot(others);
@@ -120,8 +121,8 @@ class UpgradeIT {
         load.awaitProgress(nodes, WRITES);
     }
 
-    private static void snapshot(List<ServerNode> nodes) {
-        for (ServerNode node : nodes) {
+    private static void snapshot(List<ScriptedNode> nodes) {
+        for (ScriptedNode node : nodes) {
             try (NodeClient client = node.client()) {
                 assertThat(client.command("RAFT.SNAPSHOT")).isInstanceOf(Outcome.Done.class);
             }

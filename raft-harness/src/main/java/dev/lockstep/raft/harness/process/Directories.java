@@ -8,12 +8,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Deletes test directories. */
-public final class Directories {
+/** Deletes directories. */
+final class Directories {
     private Directories() {}
 
     /** Deletes a directory recursively, if it exists. */
-    public static void delete(Path directory) {
+    static void delete(Path directory) {
         if (!Files.exists(directory)) {
             return;
         }

@@ -48,6 +48,11 @@ final class LinkProxy implements Closeable {
         return sawTls;
     }
 
+    /** Returns the number of connection attempts since the link was cut. */
+    synchronized int unansweredAttempts() {
+        return unanswered.size();
+    }
+
     /** Stalls all traffic. Connections that survive deliver it after healing, as TCP does. */
     synchronized void cut() {
         cut = true;

@@ -147,7 +147,7 @@ final class NodeProcess {
         }
     }
 
-    private void signal(String name) throws IOException {
+    void signal(String name) throws IOException {
         if (watchdog == null) {
             throw new IOException("sending SIG" + name + " requires /bin/sh");
         }

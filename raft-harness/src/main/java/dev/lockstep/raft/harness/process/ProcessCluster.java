@@ -221,7 +221,7 @@ final class ProcessCluster implements Cluster {
         }
     }
 
-    private LinkProxy proxy(String from, String to) throws IOException {
+    LinkProxy proxy(String from, String to) throws IOException {
         LinkProxy proxy = proxies.get(new Link(from, to));
         if (proxy == null) {
             throw new IllegalArgumentException(

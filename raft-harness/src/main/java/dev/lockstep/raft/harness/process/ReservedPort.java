@@ -37,10 +37,6 @@ final class ReservedPort implements AutoCloseable {
         return new InetSocketAddress(HOST, number);
     }
 
-    int number() {
-        return number;
-    }
-
     @Override
     public void close() throws IOException {
         holder.close();

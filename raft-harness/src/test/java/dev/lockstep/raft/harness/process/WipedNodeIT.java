@@ -1,0 +1,19 @@
+package dev.lockstep.raft.harness.process;
+
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+@Timeout(value = 5, unit = TimeUnit.MINUTES)
+@Tag("slow")
+class WipedNodeIT {
+    @RegisterExtension private final ClusterExtension extension = new ClusterExtension();
+
+    @Test
+    void aNodeThatLostItsDirectoryIsNoVoterAnyMoreAndIsReplaced() throws Exception {
+        DamagedNode node = new DamagedNode(extension.cluster());
+        node.restartAndExpectReplacement(ScriptedNode::wipe, "AMNESIA", node.victim().name());
+    }
+}
