@@ -58,6 +58,11 @@
                 <artifactId>raft-testkit</artifactId>
                 <version>${project.version}</version>
             </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
+                <artifactId>raft-harness</artifactId>
+                <version>${project.version}</version>
+            </dependency>
         </dependencies>
     </dependencyManagement>
 

@@ -23,7 +23,12 @@
     </properties>
 
     <dependencies>
-        <!-- The harness brings the other libraries and the KV server. -->
+        <!-- The KV server and the harness bring the other libraries. -->
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>example-kv</artifactId>
+            <scope>test</scope>
+        </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-harness</artifactId>

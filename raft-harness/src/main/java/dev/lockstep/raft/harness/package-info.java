@@ -1,7 +1,4 @@
-/**
- * Support for end-to-end tests with real server processes. This package holds the polling helper
- * that the sub-packages share; it blocks the calling thread.
- */
+/** Jepsen-style tests of real clusters. Start with {@link dev.lockstep.raft.harness.Harness}. */
 @NullMarked
 package dev.lockstep.raft.harness;
 

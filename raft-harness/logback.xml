@@ -1,0 +1,12 @@
+<!-- Logging for the run script. It is outside the jar, so that it cannot affect applications. -->
+<configuration>
+    <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
+        <target>System.err</target>
+        <encoder>
+            <pattern>%level %logger{0}: %msg%n</pattern>
+        </encoder>
+    </appender>
+    <root level="WARN">
+        <appender-ref ref="stderr"/>
+    </root>
+</configuration>

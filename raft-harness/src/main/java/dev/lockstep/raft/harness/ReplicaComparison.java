@@ -1,0 +1,49 @@
+package dev.lockstep.raft.harness;
+
+import dev.lockstep.raft.harness.cluster.Cluster;
+import dev.lockstep.raft.testkit.report.RunReport.Result;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Checks that all replicas arrive at the same state after writes have stopped. */
+final class ReplicaComparison {
+    private ReplicaComparison() {}
+
+    static void addTo(Findings findings, Cluster cluster, Duration patience)
+            throws InterruptedException {
+        Map<String, String> states = new TreeMap<>();
+        Deadline deadline = new Deadline(patience);
+        boolean allResponded;
+        do {
+            allResponded = true;
+            for (String node : cluster.nodes()) {
+                try {
+                    Optional<String> digest =
+                            cluster.application().stateDigest(cluster.clientAddress(node));
+                    if (digest.isEmpty()) {
+                        findings.report().detail("Replicas", "not compared: no state digest");
+                        return;
+                    }
+                    states.put(node, digest.get());
+                } catch (IOException e) {
+                    allResponded = false;
+                    states.put(node, "no response (" + e + ")");
+                }
+            }
+            if (allResponded && Set.copyOf(states.values()).size() == 1) {
+                findings.add("replicas", Result.PASSED, "all nodes have the same state");
+                return;
+            }
+        } while (deadline.awaitRetry());
+        StringBuilder explanation = new StringBuilder("the nodes did not report the same state");
+        states.forEach((node, state) -> explanation.append("\n" + node + ": " + state));
+        findings.add(
+                "replicas",
+                allResponded ? Result.FAILED : Result.UNDECIDED,
+                explanation.toString());
+    }
+}
