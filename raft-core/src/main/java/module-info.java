@@ -19,4 +19,9 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.core.event to
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.logging to
+            dev.lockstep.raft.storage,
+            dev.lockstep.raft.testkit;
+
+    uses dev.lockstep.raft.runtime.logging.Loggers.Decorator;
 }

@@ -18,4 +18,7 @@ module dev.lockstep.raft.testkit {
     exports dev.lockstep.raft.testkit.report;
     exports dev.lockstep.raft.testkit.scenario;
     exports dev.lockstep.raft.testkit.sim;
+
+    provides dev.lockstep.raft.runtime.logging.Loggers.Decorator with
+            dev.lockstep.raft.testkit.logging.QuietLogging;
 }

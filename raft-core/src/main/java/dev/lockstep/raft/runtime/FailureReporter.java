@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -10,7 +11,6 @@ import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import java.util.Objects;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -18,7 +18,7 @@ import org.slf4j.event.Level;
  * the listener and every unfinished future. May be run again if it runs out of memory.
  */
 final class FailureReporter implements Runnable {
-    private static final Logger LOG = LoggerFactory.getLogger(FailureReporter.class);
+    private static final Logger LOG = Loggers.of(FailureReporter.class);
 
     private final NodeId node;
     private final FailStop failStop;

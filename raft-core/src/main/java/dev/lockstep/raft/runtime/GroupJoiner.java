@@ -5,19 +5,19 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Requests that the local replica be added as a voter, retrying until a leader confirms that it is
  * a member.
  */
 final class GroupJoiner {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupJoiner.class);
+    private static final Logger LOG = Loggers.of(GroupJoiner.class);
 
     private final GroupHandle group;
     private final NodeId node;

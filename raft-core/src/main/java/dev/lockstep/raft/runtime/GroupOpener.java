@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
@@ -33,7 +34,6 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Opens groups in three steps: recovers or creates the replica on the log loop, opens a durable
@@ -43,7 +43,7 @@ import org.slf4j.LoggerFactory;
 final class GroupOpener {
     private static final int MAX_BATCH = 256;
 
-    private static final Logger LOG = LoggerFactory.getLogger(GroupOpener.class);
+    private static final Logger LOG = Loggers.of(GroupOpener.class);
 
     private final LogStore store;
     private final GroupCommitWriter writer;

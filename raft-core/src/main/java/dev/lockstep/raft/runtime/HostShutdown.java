@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Threads;
@@ -22,7 +23,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Shuts down a host: first its groups, then its resources one at a time. The steps run on their own
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * with the process.
  */
 final class HostShutdown {
-    private static final Logger LOG = LoggerFactory.getLogger(HostShutdown.class);
+    private static final Logger LOG = Loggers.of(HostShutdown.class);
 
     /** Limits the groups that close at once, so that successors keep up with the transfers. */
     private static final int MAX_CONCURRENT_CLOSES = 256;

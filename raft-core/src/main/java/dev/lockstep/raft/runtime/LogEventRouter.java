@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
@@ -12,14 +13,13 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Routes the outcomes of log writes to their core loops, and publishes changes in free space.
  * Called on the log loop; any thread may read the status.
  */
 final class LogEventRouter implements GroupCommitWriter.Listener {
-    private static final Logger LOG = LoggerFactory.getLogger(LogEventRouter.class);
+    private static final Logger LOG = Loggers.of(LogEventRouter.class);
 
     private static final long REPORT_INTERVAL_NANOS = 30_000_000_000L;
 

@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -16,14 +17,13 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Routes each incoming message to its group's core loop, and connection events to all core loops.
  * Called on the transport's threads.
  */
 final class TransportReceiver implements Transport.Receiver {
-    private static final Logger LOG = LoggerFactory.getLogger(TransportReceiver.class);
+    private static final Logger LOG = Loggers.of(TransportReceiver.class);
 
     private final CoreLoops loops;
     private final HostFailureDetector failureDetector;

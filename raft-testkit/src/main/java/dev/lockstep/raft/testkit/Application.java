@@ -1,11 +1,15 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.diagnosis.Finding;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The application under test: its state machine, its client operations and the check of their
@@ -40,4 +44,12 @@ interface Application<I, O> {
 
     /** Returns the operations that explain a violation, the offending one first. */
     List<Operation<I, O>> counterexample(List<Operation<I, O>> history);
+
+    /** Makes further checks of the replicas, given by node, after they have applied the log. */
+    default void checkStates(List<Command> log, Map<String, StateMachine> replicas) {}
+
+    /** Returns the bug in the state machine that explains a failed run, or null. */
+    default @Nullable Finding diagnose(List<Command> log) {
+        return null;
+    }
 }

@@ -17,6 +17,11 @@ class FlippableMachine implements StateMachine {
         this.machine = machine;
     }
 
+    /** Returns the state machine that the application created. */
+    StateMachine unwrap() {
+        return machine instanceof StoredMachine stored ? stored.unwrap() : machine;
+    }
+
     void flip(long bits) {
         flipped ^= bits;
     }

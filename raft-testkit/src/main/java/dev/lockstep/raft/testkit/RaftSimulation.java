@@ -7,6 +7,8 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.diagnosis.FailedRun;
+import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.load.LoadSimulation;
 import dev.lockstep.raft.testkit.net.NetworkFigures;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
@@ -18,8 +20,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,7 +61,7 @@ public final class RaftSimulation {
     private final long seed;
     private final FaultPlan plan;
     private final Supplier<? extends Application<?, ?>> application;
-    private final String replay;
+    private final Function<@Nullable String, String> replay;
     private @Nullable Set<Integer> only;
     private int keptEvents = 60;
     private boolean hasLoadRun;
@@ -68,23 +73,27 @@ public final class RaftSimulation {
      * report.
      */
     public RaftSimulation(long seed) {
-        this(seed, FaultPlan.of(new SeededRandom(seed)));
+        this(
+                seed,
+                FaultPlan.of(new SeededRandom(seed)),
+                Registers::new,
+                faults -> javaLine(seed + "L", faults) + "\n    or: " + commandLine(seed, faults));
         hasLoadRun = seed % SEEDS_PER_LOAD_RUN == 0;
     }
 
     /** Creates a simulation of the given plan. The seed determines all random choices. */
     public RaftSimulation(long seed, FaultPlan plan) {
-        this(seed, plan, Registers::new, "raft-testkit/simulate --seeds 1 --from " + seed);
+        this(seed, plan, Registers::new, faults -> javaLine(seed + "L, plan", faults));
     }
 
     /**
-     * @param replay the command or call that replays the run
+     * @param replay formats the call that replays the given fault numbers, or all if they are null
      */
     RaftSimulation(
             long seed,
             FaultPlan plan,
             Supplier<? extends Application<?, ?>> application,
-            String replay) {
+            Function<@Nullable String, String> replay) {
         this.seed = seed;
         this.plan = plan;
         this.application = application;
@@ -119,13 +128,32 @@ public final class RaftSimulation {
         return this;
     }
 
-    /** Returns the command or call that replays this run. */
-    String replay() {
-        return replay;
+    private static String javaLine(String arguments, @Nullable String faults) {
+        return "new RaftSimulation("
+                + arguments
+                + ")"
+                + (faults == null ? "" : ".only(Set.of(" + faults + "))")
+                + ".run();";
+    }
+
+    private static String commandLine(long seed, @Nullable String faults) {
+        String all = "raft-testkit/simulate --seeds 1 --from " + seed;
+        return faults == null
+                ? all
+                : all + " --only " + (faults.isEmpty() ? "0" : faults.replace(" ", ""));
+    }
+
+    private String replayOf(List<FaultAction> faults) {
+        return replay.apply(
+                only == null && faults.equals(actions())
+                        ? null
+                        : faults.stream()
+                                .map(fault -> Integer.toString(fault.number()))
+                                .collect(Collectors.joining(", ")));
     }
 
     /** Returns this run's faults in time order. */
-    List<FaultAction> actions() {
+    private List<FaultAction> actions() {
         List<FaultAction> all =
                 FaultAction.drawn(
                         plan,
@@ -145,13 +173,29 @@ public final class RaftSimulation {
      * @throws SimulationFailure if a safety or liveness check fails
      */
     public SimulationReport run() {
-        return run(application.get());
+        return runAndShrink(0);
     }
 
-    private <I, O> SimulationReport run(Application<I, O> replicated) {
+    /** Like {@link #run()}, but spends up to the given time on reducing a failure's faults. */
+    SimulationReport runAndShrink(int seconds) {
+        return FailureExplainer.run(
+                        seed,
+                        actions(),
+                        seconds,
+                        this::replayOf,
+                        (time, faults, recorder) -> run(application.get(), time, faults, recorder))
+                .get();
+    }
+
+    /** Returns the remaining work, which shrinking skips: the load run and the statistics. */
+    private <I, O> Supplier<SimulationReport> run(
+            Application<I, O> replicated,
+            VirtualTime time,
+            List<FaultAction> actions,
+            @Nullable RunRecorder recorder)
+            throws FailedRun {
         long begin = System.nanoTime();
         long cpuBegin = cpuNanos();
-        VirtualTime time = new VirtualTime(seed);
         time.recent().keep(keptEvents);
         SimulatedCluster cluster = new SimulatedCluster(time, plan, replicated::machine);
         Workload<I, O> workload = new Workload<>(cluster, replicated);
@@ -160,15 +204,27 @@ public final class RaftSimulation {
         logTime.schedule();
         MessageCoverage watch = new MessageCoverage(time.sometimes());
         cluster.network().watch(watch.andThen(cluster.safety()::sent));
-        List<FaultAction> actions = actions();
+        if (recorder != null) {
+            recorder.observe(cluster, workload, nemesis);
+        }
         try {
             runPhases(cluster, workload, nemesis, actions);
             check(cluster, workload);
             logTime.check(cluster.safety().commands(SimulatedCluster.GROUP));
         } catch (RuntimeException | AssertionError error) {
-            throw new SimulationFailure(
-                    seed, replay, plan.toString(), actions, time.recent().toString(), error);
+            throw new FailedRun(
+                    error,
+                    plan.toString(),
+                    time.recent().toString(),
+                    () -> replicated.diagnose(cluster.safety().commands(SimulatedCluster.GROUP)));
         }
+        return () -> finish(workload, nemesis, begin, cpuBegin);
+    }
+
+    private SimulationReport finish(
+            Workload<?, ?> workload, Nemesis nemesis, long begin, long cpuBegin) {
+        SimulatedCluster cluster = workload.cluster();
+        VirtualTime time = cluster.time();
         if (hasLoadRun) {
             VirtualTime load = runLoad();
             time.trace().add(load.trace().value());
@@ -195,19 +251,21 @@ public final class RaftSimulation {
 
     /** Runs only this seed's load run, and returns its time, coverage and trace. */
     VirtualTime runLoad() {
-        VirtualTime time = new VirtualTime(seed);
+        return FailureExplainer.run(
+                seed,
+                List.of(),
+                0,
+                faults -> commandLine(seed, null) + " --load",
+                (time, faults, recorder) -> runLoad(time));
+    }
+
+    private VirtualTime runLoad(VirtualTime time) throws FailedRun {
         time.recent().keep(keptEvents);
         LoadSimulation load = new LoadSimulation(time);
         try {
             load.run();
         } catch (SimulationError error) {
-            throw new SimulationFailure(
-                    seed,
-                    replay + " --load",
-                    load.toString(),
-                    List.of(),
-                    time.recent().toString(),
-                    error);
+            throw new FailedRun(error, load.toString(), time.recent().toString(), () -> null);
         }
         return time;
     }
@@ -319,7 +377,7 @@ public final class RaftSimulation {
                     times >= tally.done && times <= tally.maybeDone,
                     () ->
                             "the command "
-                                    + each.getKey()
+                                    + Values.show(each.getKey())
                                     + " was acknowledged "
                                     + tally.done
                                     + " times and proposed at most "
@@ -341,12 +399,9 @@ public final class RaftSimulation {
             require(
                     Objects.equals(answer, known),
                     () ->
-                            "the state machine isn't deterministic: "
-                                    + command
-                                    + " returned "
-                                    + known
-                                    + ", but a new instance given the same commands returned "
-                                    + answer);
+                            "a new instance returned a different result for "
+                                    + Values.command(command)
+                                    + Values.difference("replica", known, "new instance", answer));
         }
         for (Payload question : application.finalQueries()) {
             Payload expected = fresh.query(question);
@@ -355,16 +410,18 @@ public final class RaftSimulation {
                 require(
                         answer.equals(expected),
                         () ->
-                                "the replicas differ: for query "
-                                        + question
-                                        + ", "
-                                        + machine.node()
-                                        + " returned "
-                                        + answer
-                                        + ", but a new instance given the same commands returned "
-                                        + expected);
+                                "the replicas differ for query "
+                                        + Values.show(question)
+                                        + Values.difference(
+                                                "new instance",
+                                                expected,
+                                                machine.node().value(),
+                                                answer));
             }
         }
+        Map<String, StateMachine> replicas = new TreeMap<>();
+        cluster.aliveWithState().forEach(each -> replicas.put(each.node().value(), each.machine()));
+        application.checkStates(commands, replicas);
     }
 
     private static List<String> status(SimulatedCluster cluster) {

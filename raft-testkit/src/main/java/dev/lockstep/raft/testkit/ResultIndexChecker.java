@@ -6,6 +6,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.sim.SimulationError;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -157,7 +158,17 @@ final class ResultIndexChecker {
                 Payload unused = state.apply(log.get(next++));
             }
             Payload expected = state.query(read.question());
-            require(read.answer().answer().equals(expected), read, "must see " + expected);
+            if (!read.answer().answer().equals(expected)) {
+                throw new SimulationError(
+                        "a read did not see the state at its index: query "
+                                + Values.show(read.question())
+                                + " ("
+                                + read.level()
+                                + ") at index "
+                                + read.answer().index()
+                                + Values.difference(
+                                        "new instance", expected, "read", read.answer().answer()));
+            }
         }
     }
 

@@ -140,15 +140,12 @@ public final class Simulate {
     private void runOne(long seed) {
         RaftSimulation simulation = simulation(seed);
         try {
-            SimulationReport report = simulation.run();
+            SimulationReport report = simulation.runAndShrink(only.isEmpty() ? shrinkSeconds : 0);
             reports.add(report);
             out.println(report);
         } catch (SimulationFailure failure) {
             failed.add(seed);
             out.println("VIOLATION " + failure.getMessage());
-            if (shrinkSeconds > 0 && only.isEmpty()) {
-                out.println(Shrinker.shrunk(simulation, failure, shrinkSeconds));
-            }
         }
     }
 

@@ -92,7 +92,7 @@ final class SimulatedMachine {
 
     /** Returns the state machine of the current process. */
     StateMachine machine() {
-        return Objects.requireNonNull(state());
+        return Objects.requireNonNull(state()).unwrap();
     }
 
     private @Nullable FlippableMachine state() {

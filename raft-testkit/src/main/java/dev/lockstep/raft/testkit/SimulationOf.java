@@ -3,6 +3,8 @@ package dev.lockstep.raft.testkit;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Model;
+import dev.lockstep.raft.testkit.diagnosis.StateComparison;
+import dev.lockstep.raft.testkit.diagnosis.Subject;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.Set;
 import java.util.function.Function;
@@ -28,9 +30,10 @@ public final class SimulationOf {
     private final @Nullable Model<?, Payload, Payload> model;
     private final Function<SeededRandom, FaultPlan> plan;
     private final @Nullable Set<Integer> only;
+    private final StateComparison comparison;
 
     SimulationOf(Supplier<? extends StateMachine> machine) {
-        this(machine, null, null, null, FaultPlan::of, null);
+        this(machine, null, null, null, FaultPlan::of, null, StateComparison.NONE);
     }
 
     private SimulationOf(
@@ -39,23 +42,25 @@ public final class SimulationOf {
             @Nullable Function<SeededRandom, Payload> questions,
             @Nullable Model<?, Payload, Payload> model,
             Function<SeededRandom, FaultPlan> plan,
-            @Nullable Set<Integer> only) {
+            @Nullable Set<Integer> only,
+            StateComparison comparison) {
         this.machine = machine;
         this.commands = commands;
         this.questions = questions;
         this.model = model;
         this.plan = plan;
         this.only = only;
+        this.comparison = comparison;
     }
 
     /** Sets the command generator, which must depend only on the random stream passed to it. */
     public SimulationOf commands(Function<SeededRandom, Payload> source) {
-        return new SimulationOf(machine, source, questions, model, plan, only);
+        return new SimulationOf(machine, source, questions, model, plan, only, comparison);
     }
 
     /** Sets the query generator. Without one, clients do not read. */
     public SimulationOf questions(Function<SeededRandom, Payload> source) {
-        return new SimulationOf(machine, commands, source, model, plan, only);
+        return new SimulationOf(machine, commands, source, model, plan, only, comparison);
     }
 
     /**
@@ -63,25 +68,58 @@ public final class SimulationOf {
      * also checked.
      */
     public SimulationOf like(Model<?, Payload, Payload> correct) {
-        return new SimulationOf(machine, commands, questions, correct, plan, only);
+        return new SimulationOf(machine, commands, questions, correct, plan, only, comparison);
+    }
+
+    /**
+     * Compares every replica's final state with that of a new instance that applied the same log.
+     * This finds differences that no result reveals, such as a stored clock value.
+     *
+     * @param type the class of the state machine
+     * @param view extracts the value to compare with {@code equals}, such as a map; arrays are
+     *     compared by content
+     */
+    public <M extends StateMachine> SimulationOf compareStates(
+            Class<M> type, Function<? super M, ?> view) {
+        return comparing(
+                new StateComparison(each -> view.apply(type.cast(each)), comparison.snapshots()));
+    }
+
+    /**
+     * Requires two new instances that apply a run's log to write snapshots with the same bytes, in
+     * any order. This finds stored clock values and random numbers without access to the state. Use
+     * {@link #compareStates} if snapshots are compressed, encrypted or timestamped.
+     */
+    public SimulationOf compareSnapshots() {
+        return comparing(new StateComparison(comparison.view(), true));
+    }
+
+    private SimulationOf comparing(StateComparison states) {
+        return new SimulationOf(machine, commands, questions, model, plan, only, states);
     }
 
     /** Sets the plan for every run instead of deriving it from the seed. */
     public SimulationOf in(FaultPlan world) {
-        return new SimulationOf(machine, commands, questions, model, seed -> world, only);
+        return new SimulationOf(
+                machine, commands, questions, model, seed -> world, only, comparison);
     }
 
-    /** Restricts a run to the faults with the given numbers, as listed in a failure message. */
+    /**
+     * Restricts a run to the faults with the given numbers, as listed in a failure message. Without
+     * numbers, no scheduled fault occurs.
+     */
     public SimulationOf only(Integer... faults) {
-        return new SimulationOf(machine, commands, questions, model, plan, Set.of(faults));
+        return new SimulationOf(
+                machine, commands, questions, model, plan, Set.of(faults), comparison);
     }
 
     /**
      * Runs one seed on the calling thread. The same seed always produces the same run.
      *
      * @return the run's statistics
-     * @throws SimulationFailure if the state machine or Lockstep fails a check; the message lists
-     *     the faults and, unless {@link #only} was used, a reduced set that still fails
+     * @throws SimulationFailure if the state machine or Lockstep fails a check; the message gives
+     *     the cause, the faults (shrunk unless {@link #only} was used) and the call that replays
+     *     them
      * @throws IllegalStateException if {@link #commands} was not called
      */
     public SimulationReport run(long seed) {
@@ -94,15 +132,15 @@ public final class SimulationOf {
                 new RaftSimulation(
                         seed,
                         plan.apply(new SeededRandom(seed)),
-                        () -> new UserApplication(machine, source, questions, model),
-                        "run(" + seed + ")");
-        if (only != null) {
-            return simulation.only(only).run();
-        }
-        try {
-            return simulation.run();
-        } catch (SimulationFailure failure) {
-            throw failure.shrunk(Shrinker.shrunk(simulation, failure, SHRINK_SECONDS));
-        }
+                        () ->
+                                new UserApplication(
+                                        new Subject(machine, comparison), source, questions, model),
+                        faults ->
+                                "simulation"
+                                        + (faults == null ? "" : ".only(" + faults + ")")
+                                        + ".run("
+                                        + seed
+                                        + "L);");
+        return only == null ? simulation.runAndShrink(SHRINK_SECONDS) : simulation.only(only).run();
     }
 }

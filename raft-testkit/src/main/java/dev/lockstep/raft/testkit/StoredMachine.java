@@ -32,6 +32,10 @@ final class StoredMachine implements DurableStateMachine {
         this.machine = application.get();
     }
 
+    StateMachine unwrap() {
+        return machine;
+    }
+
     @Override
     public List<Note> open() throws IOException {
         machine = application.get();

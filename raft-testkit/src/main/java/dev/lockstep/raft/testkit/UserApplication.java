@@ -1,18 +1,22 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.LinearizabilityChecker;
 import dev.lockstep.raft.testkit.check.Model;
 import dev.lockstep.raft.testkit.check.Operation;
 import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.diagnosis.Finding;
+import dev.lockstep.raft.testkit.diagnosis.Subject;
+import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts a user's state machine and its command and query generators. */
@@ -20,21 +24,26 @@ final class UserApplication implements Application<UserApplication.Request, Payl
     private static final double QUESTIONS = 0.4;
     private static final int MOST_QUESTIONS_KEPT = 500;
 
-    private final Supplier<? extends StateMachine> machine;
+    private final Subject subject;
     private final Function<SeededRandom, Payload> commands;
     private final @Nullable Function<SeededRandom, Payload> questions;
     private final @Nullable Model<?, Payload, Payload> model;
     private final Set<Payload> asked = new LinkedHashSet<>();
 
     /** A command or a query. */
-    record Request(Payload payload, boolean read) {}
+    record Request(Payload payload, boolean read) {
+        @Override
+        public String toString() {
+            return (read ? "query " : "command ") + Values.show(payload);
+        }
+    }
 
     UserApplication(
-            Supplier<? extends StateMachine> machine,
+            Subject subject,
             Function<SeededRandom, Payload> commands,
             @Nullable Function<SeededRandom, Payload> questions,
             @Nullable Model<?, Payload, Payload> model) {
-        this.machine = machine;
+        this.subject = subject;
         this.commands = commands;
         this.questions = questions;
         this.model = model;
@@ -42,7 +51,17 @@ final class UserApplication implements Application<UserApplication.Request, Payl
 
     @Override
     public StateMachine machine() {
-        return machine.get();
+        return subject.newMachine();
+    }
+
+    @Override
+    public void checkStates(List<Command> log, Map<String, StateMachine> replicas) {
+        subject.check(log, finalQueries(), replicas);
+    }
+
+    @Override
+    public @Nullable Finding diagnose(List<Command> log) {
+        return subject.diagnose(log, finalQueries());
     }
 
     @Override

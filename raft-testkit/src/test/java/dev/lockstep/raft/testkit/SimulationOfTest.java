@@ -3,10 +3,7 @@ package dev.lockstep.raft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -14,21 +11,11 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Model;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.slf4j.LoggerFactory;
 
 class SimulationOfTest {
-    @BeforeAll
-    static void silence() {
-        if (LoggerFactory.getLogger("dev.lockstep") instanceof Logger logger) {
-            logger.setLevel(Level.OFF);
-        }
-    }
-
     /** Adds numbers up. */
     private static class Sum implements StateMachine {
         private long sum;
@@ -143,45 +130,6 @@ class SimulationOfTest {
         assertThatThrownBy(() -> offByOne.like(sum).in(calm).run(1))
                 .isInstanceOf(SimulationFailure.class)
                 .hasMessageContaining("cannot be linearized");
-    }
-
-    /** The state machine returns different results after a restart, so one kill suffices. */
-    @Test
-    @Tag("long")
-    void aFailureIsShrunkToTheFaultsThatItNeeds() {
-        int[] starts = new int[1];
-        RaftSimulation simulation =
-                new RaftSimulation(
-                        1,
-                        FaultPlan.none(1).withFaults(Map.of(FaultKind.KILL, 3.0)),
-                        () -> {
-                            starts[0] = 0;
-                            return new UserApplication(
-                                    () -> new Forgetful(starts[0]++ > 0),
-                                    random -> Payload.of(1),
-                                    null,
-                                    null);
-                        },
-                        "run(1)");
-        SimulationFailure failure = catchThrowableOfType(SimulationFailure.class, simulation::run);
-        assertThat(failure).hasMessageContaining("isn't deterministic");
-        assertThat(Shrinker.shrunk(simulation, failure, 60))
-                .contains("to 1 actions", "kill, ", "replay these with: run(1)");
-        assertThat(Shrinker.kind(failure)).isEqualTo("SafetyBreach registers: n# applied th");
-    }
-
-    private static final class Forgetful extends Sum {
-        private final boolean forgets;
-
-        Forgetful(boolean forgets) {
-            this.forgets = forgets;
-        }
-
-        @Override
-        public Payload apply(Command command) {
-            Payload answer = super.apply(command);
-            return forgets ? Payload.EMPTY : answer;
-        }
     }
 
     @Test

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.request.Proposal;
@@ -28,14 +29,13 @@ import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Applies committed entries to the sessions and the state machine. Methods enqueue their work on
  * the group's apply queue, which runs it in submission order on an apply thread.
  */
 public final class Applier {
-    private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
+    private static final Logger LOG = Loggers.of(Applier.class);
 
     private final GroupId group;
     private final GroupLogger log;

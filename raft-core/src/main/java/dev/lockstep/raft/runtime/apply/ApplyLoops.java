@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.LoopWatch;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -24,7 +24,7 @@ import org.slf4j.event.Level;
  * to a shared thread once it has been fast for a while.
  */
 public final class ApplyLoops {
-    private static final Logger LOG = LoggerFactory.getLogger(ApplyLoops.class);
+    private static final Logger LOG = Loggers.of(ApplyLoops.class);
 
     /** Limits dedicated threads, which cost memory. Further slow machines delay other groups. */
     private static final int MAX_DEDICATED_LOOPS = 64;

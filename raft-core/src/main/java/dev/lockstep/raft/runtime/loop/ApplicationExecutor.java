@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
@@ -14,7 +14,7 @@ import org.slf4j.event.Level;
  * on a fallback loop, where they can block without stalling the host's other loops.
  */
 public final class ApplicationExecutor implements Executor {
-    private static final Logger LOG = LoggerFactory.getLogger(ApplicationExecutor.class);
+    private static final Logger LOG = Loggers.of(ApplicationExecutor.class);
 
     /**
      * The minimum interval between warnings. A saturated executor rejects thousands of tasks a

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.RaftListener;
@@ -10,7 +11,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects stalled loops by periodically submitting a probe task to each. If a probe has not run
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * result.
  */
 public final class LoopWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(LoopWatch.class);
+    private static final Logger LOG = Loggers.of(LoopWatch.class);
 
     /** The minimum interval between reports about one loop. */
     private static final long REPORT_INTERVAL_NANOS = 30_000_000_000L;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.TreeSet;
@@ -8,11 +9,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** An event loop on a dedicated thread, which parks while idle. */
 public final class ThreadLoop implements EventLoop {
-    private static final Logger LOG = LoggerFactory.getLogger(ThreadLoop.class);
+    private static final Logger LOG = Loggers.of(ThreadLoop.class);
 
     private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final TreeSet<Timed> timed = new TreeSet<>();

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Warns while a group's log time differs from the host's wall clock. Confined to the core loop. */
 public final class ClockOffsetWarning {
-    private static final Logger LOG = LoggerFactory.getLogger(ClockOffsetWarning.class);
+    private static final Logger LOG = Loggers.of(ClockOffsetWarning.class);
     private static final long THRESHOLD_MILLIS = 1_000;
     private static final long INTERVAL_NANOS = 600_000_000_000L;
 

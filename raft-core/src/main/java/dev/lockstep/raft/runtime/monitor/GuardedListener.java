@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.RaftListener;
 import java.time.Duration;
@@ -13,13 +14,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Serializes calls to a list of listeners, and logs their exceptions instead of propagating them.
  */
 public record GuardedListener(List<RaftListener> listeners) implements RaftListener {
-    private static final Logger LOG = LoggerFactory.getLogger(GuardedListener.class);
+    private static final Logger LOG = Loggers.of(GuardedListener.class);
 
     @Override
     public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {

@@ -4,19 +4,19 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.RaftMetrics;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Catches exceptions from the application's metrics. Logs only the first, because calls are
  * frequent.
  */
 public final class GuardedMetrics implements RaftMetrics {
-    private static final Logger LOG = LoggerFactory.getLogger(GuardedMetrics.class);
+    private static final Logger LOG = Loggers.of(GuardedMetrics.class);
 
     private final RaftMetrics metrics;
     private final AtomicBoolean logged = new AtomicBoolean();

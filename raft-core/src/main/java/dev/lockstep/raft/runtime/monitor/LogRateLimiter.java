@@ -1,8 +1,8 @@
 package dev.lockstep.raft.runtime.monitor;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Limits the rate of log messages about groups. Thousands of groups can change leader or halt at
@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 public final class LogRateLimiter {
     public static final int MAX_PER_SECOND = 100;
 
-    private static final Logger LOG = LoggerFactory.getLogger(LogRateLimiter.class);
+    private static final Logger LOG = Loggers.of(LogRateLimiter.class);
     private static final long SECOND_NANOS = 1_000_000_000;
 
     private final LongSupplier nanoTime;

@@ -6,18 +6,18 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Publishes a replica's state changes to the logger, the view and the listener. Confined to the
  * core loop.
  */
 public final class StatusPublisher {
-    private static final Logger LOG = LoggerFactory.getLogger(StatusPublisher.class);
+    private static final Logger LOG = Loggers.of(StatusPublisher.class);
 
     private final GroupId group;
     private final ReplicaId self;

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -24,7 +25,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * An event loop that owns the cores of many groups. Client calls, completed syncs and applied
@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * signal to the log writer and one network flush.
  */
 public final class CoreLoop implements CoreScheduler {
-    private static final Logger LOG = LoggerFactory.getLogger(CoreLoop.class);
+    private static final Logger LOG = Loggers.of(CoreLoop.class);
 
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
@@ -16,11 +17,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Reads entries that are no longer cached from the log store, on the read loop. */
 final class EntryLoader {
-    private static final Logger LOG = LoggerFactory.getLogger(EntryLoader.class);
+    private static final Logger LOG = Loggers.of(EntryLoader.class);
 
     private final GroupId group;
     private final Replica replica;

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.EventLoop;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Collects one group's tasks for a batch of the core loop. In the group's turn, all of them run and
@@ -13,7 +13,7 @@ import org.slf4j.LoggerFactory;
  * for every task.
  */
 public final class GroupTurn {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupTurn.class);
+    private static final Logger LOG = Loggers.of(GroupTurn.class);
 
     private final CoreLoop host;
     private final GroupLogger log;

@@ -6,6 +6,7 @@ import dev.lockstep.raft.message.LeaderClaim;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.LinkMonitor;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
@@ -15,7 +16,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Monitors the hosts that lead this host's quiescent replicas. One probe per host and interval
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * noted.
  */
 public final class HostFailureDetector {
-    private static final Logger LOG = LoggerFactory.getLogger(HostFailureDetector.class);
+    private static final Logger LOG = Loggers.of(HostFailureDetector.class);
 
     /** The group key of host-level messages. */
     private static final long NO_GROUP = 0;

@@ -5,11 +5,11 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Warns when a node was added to {@code peers} but not to the group. Such a node lists itself as an
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * out on purpose, does not list itself. Confined to the core loop.
  */
 final class PeerListCheck {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerListCheck.class);
+    private static final Logger LOG = Loggers.of(PeerListCheck.class);
 
     /** Leaves time for a {@code changeMembers} call that follows {@code open}. */
     private static final int GRACE_ELECTION_TIMEOUTS = 2;

@@ -22,6 +22,7 @@ import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.ClockOffsetWarning;
@@ -45,7 +46,6 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Drives one core: delivers its events and drains its effects. {@link ReplicaRequests} handles
@@ -53,7 +53,7 @@ import org.slf4j.LoggerFactory;
  * effects; all three use this class's fields. Confined to the core loop unless noted.
  */
 public final class Replica implements SnapshotOwner {
-    private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+    private static final Logger LOG = Loggers.of(Replica.class);
 
     /** The most read index requests that stay outstanding for one read. */
     private static final int MAX_REQUESTS_PER_READ = 8;

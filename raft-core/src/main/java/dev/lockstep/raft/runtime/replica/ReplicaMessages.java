@@ -18,6 +18,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotTransfer;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.snapshot.Uploads;
@@ -26,11 +27,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Receives and sends one replica's messages. Confined to the core loop. */
 final class ReplicaMessages {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaMessages.class);
+    private static final Logger LOG = Loggers.of(ReplicaMessages.class);
 
     private final Replica replica;
 

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
@@ -19,13 +20,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Handles the requests of local clients and operators for one replica. Confined to the core loop.
  */
 final class ReplicaRequests {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaRequests.class);
+    private static final Logger LOG = Loggers.of(ReplicaRequests.class);
 
     private final Replica replica;
     private boolean watchingWait;

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.util.HashMap;
 import java.util.List;
@@ -14,14 +15,13 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds the replicas of one core loop, and notifies them of changes in free space and connectivity.
  * Confined to that loop unless noted.
  */
 public final class Replicas {
-    private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
+    private static final Logger LOG = Loggers.of(Replicas.class);
 
     private final CoreLoop host;
     private final Map<Long, Replica> byKey = new HashMap<>();

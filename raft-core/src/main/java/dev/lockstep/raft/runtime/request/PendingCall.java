@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.FailStop;
@@ -16,7 +17,6 @@ import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks which host threads a client's call still needs, so that none of them blocks on its result.
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * therefore reports each {@link Route} as the call takes it. Thread-safe.
  */
 public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Call {
-    private static final Logger LOG = LoggerFactory.getLogger(PendingCall.class);
+    private static final Logger LOG = Loggers.of(PendingCall.class);
 
     // Release writes avoid a fence per step of every call. Readers poll, so they need no more.
     private static final VarHandle ROUTE = field(MethodHandles.lookup(), "route", Route.class);

@@ -9,20 +9,20 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.SnapshotStore;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores and verifies incoming snapshot chunks on the receive loop. It uses no snapshot loop, so a
  * slow local snapshot cannot delay another group's transfer. Called on the core loop.
  */
 final class ChunkTransfer {
-    private static final Logger LOG = LoggerFactory.getLogger(ChunkTransfer.class);
+    private static final Logger LOG = Loggers.of(ChunkTransfer.class);
 
     private final GroupId group;
     private final SnapshotOwner replica;

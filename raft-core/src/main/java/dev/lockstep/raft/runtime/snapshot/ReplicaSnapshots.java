@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.ApplyFaults;
 import dev.lockstep.raft.runtime.apply.CapturedState;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
@@ -23,7 +24,6 @@ import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs a core's snapshot tasks: takes, restores and deletes snapshots, and delegates transfers to
@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * restored on the apply thread, and written on the group's snapshot loop.
  */
 public final class ReplicaSnapshots implements SnapshotTask.Runner {
-    private static final Logger LOG = LoggerFactory.getLogger(ReplicaSnapshots.class);
+    private static final Logger LOG = Loggers.of(ReplicaSnapshots.class);
 
     private final GroupId group;
     private final SnapshotOwner replica;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.index;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import java.io.Closeable;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.util.BitSet;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Holds the pages of a host's entry indexes that exceed their share of the heap. The file is
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Thread-safe.
  */
 public final class IndexFile implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(IndexFile.class);
+    private static final Logger LOG = Loggers.of(IndexFile.class);
 
     static final String NAME = "index.tmp";
     static final int PAGE_ENTRIES = 4096;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.storage.io;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import java.nio.ByteBuffer;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Allocates I/O buffers: direct where the JVM's limit is generous, otherwise on the heap. Heap
@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 public final class Buffers {
     static final long DIRECT_LIMIT_BYTES = DirectMemoryLimit.find();
 
-    private static final Logger LOG = LoggerFactory.getLogger(Buffers.class);
+    private static final Logger LOG = Loggers.of(Buffers.class);
     private static final int ALIGNMENT = DirectChannel.MAX_UNIT_BYTES;
 
     /** A log holds about three buffers, and shares the limit with other logs and the network. */

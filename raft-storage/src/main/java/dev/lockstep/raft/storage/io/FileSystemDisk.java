@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.io;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.Directories;
 import dev.lockstep.raft.storage.Disk;
 import java.io.Closeable;
@@ -18,11 +19,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A {@link Disk} backed by a file system directory. */
 public final class FileSystemDisk implements Disk {
-    private static final Logger LOG = LoggerFactory.getLogger(FileSystemDisk.class);
+    private static final Logger LOG = Loggers.of(FileSystemDisk.class);
 
     private final Path directory;
     private final DirectWritePolicy writePolicy = new DirectWritePolicy();

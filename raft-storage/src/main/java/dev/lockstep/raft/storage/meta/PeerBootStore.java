@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.meta;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.storage.Disk;
@@ -15,7 +16,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Checks peers' boots against the {@code peers} file, and is its only writer. A recorded boot is
@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * so none depends on a failed sync.
  */
 public final class PeerBootStore implements PeerBoots, Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(PeerBootStore.class);
+    private static final Logger LOG = Loggers.of(PeerBootStore.class);
 
     /** Bounds the requests that pile up when peers keep reconnecting while the disk hangs. */
     private static final int MAX_WAITING = 256;

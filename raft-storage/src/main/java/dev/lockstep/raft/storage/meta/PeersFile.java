@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.ValueCodec;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the {@code peers} file, which is replaced for each new peer boot. After the
@@ -32,7 +32,7 @@ public final class PeersFile {
     public static final String NAME = "peers";
     static final String DAMAGED = "damaged-peers";
 
-    private static final Logger LOG = LoggerFactory.getLogger(PeersFile.class);
+    private static final Logger LOG = Loggers.of(PeersFile.class);
     private static final int LARGEST_ENTRY_BYTES = 1 + 64 + 16 + 8 + 8;
     private static final int MAX_BYTES =
             AtomicFile.ENVELOPE_BYTES + 4 + PeerTable.MAX_COUNT * LARGEST_ENTRY_BYTES;

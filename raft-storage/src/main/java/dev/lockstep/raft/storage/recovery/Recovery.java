@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.BatchLocation;
 import dev.lockstep.raft.storage.format.Blocks;
@@ -30,7 +31,6 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Recovers the log. The constructor reads and validates all segments and changes nothing; {@link
@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * last written segment can end in a torn batch, and any after it were preallocated and never used.
  */
 public final class Recovery {
-    private static final Logger LOG = LoggerFactory.getLogger(Recovery.class);
+    private static final Logger LOG = Loggers.of(Recovery.class);
 
     /** The kernel reads a whole page before it writes part of one. */
     private static final int PAGE_BLOCKS = DirectChannel.MAX_UNIT_BYTES / Blocks.BYTES;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import java.io.IOException;
 import java.util.Queue;
@@ -8,14 +9,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Deletes surplus spare files one at a time, off the log writer thread. Deleting gigabytes can take
  * many seconds. The next open deletes any that remain.
  */
 final class BackgroundDeleter {
-    private static final Logger LOG = LoggerFactory.getLogger(BackgroundDeleter.class);
+    private static final Logger LOG = Loggers.of(BackgroundDeleter.class);
 
     private final Disk disk;
     private final Executor executor;

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.segment;
 
 import dev.lockstep.raft.model.DiskFullException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import java.io.Closeable;
@@ -10,7 +11,6 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Preallocates the next segment on an executor. Called by the log writer thread. A failure other
@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * briefly out of file descriptors or threads hours earlier.
  */
 public final class SegmentPreallocator implements Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(SegmentPreallocator.class);
+    private static final Logger LOG = Loggers.of(SegmentPreallocator.class);
 
     private final SegmentFactory factory;
     private final SpareFiles spares;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
@@ -9,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the files of freed segments for recycling, which is cheaper than zero-filling new ones.
@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * have another generation and read as blank.
  */
 public final class SpareFiles {
-    private static final Logger LOG = LoggerFactory.getLogger(SpareFiles.class);
+    private static final Logger LOG = Loggers.of(SpareFiles.class);
 
     /** Further freed segments are deleted. */
     static final int MAX_COUNT = 4;

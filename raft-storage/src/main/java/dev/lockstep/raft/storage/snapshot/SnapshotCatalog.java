@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.snapshot;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.StorageErrors;
 import dev.lockstep.raft.storage.io.DiskStreams;
@@ -22,14 +23,13 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Tracks the snapshot files of an open directory, and creates, publishes, quarantines and deletes
  * them. Several threads may use it at once.
  */
 final class SnapshotCatalog {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotCatalog.class);
+    private static final Logger LOG = Loggers.of(SnapshotCatalog.class);
 
     /** The size of the trailer, which holds the file's length and checksum. */
     private static final int END_BYTES = 13;

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
@@ -22,7 +23,6 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores snapshots in the host's directory, one file each. A snapshot is written to a temporary
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * published snapshot is therefore complete and durable before any caller learns of it.
  */
 public final class SnapshotFiles implements SnapshotStore, Closeable {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
+    private static final Logger LOG = Loggers.of(SnapshotFiles.class);
 
     private final Disk disk;
     private final SnapshotSpaceGuard spaceGuard;

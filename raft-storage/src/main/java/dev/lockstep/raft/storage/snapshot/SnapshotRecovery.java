@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.SnapshotReader;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.format.StorageErrors;
@@ -17,14 +18,13 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Selects the snapshot that a replica starts from; see {@link SnapshotFiles#recover}. Runs on the
  * log writer thread.
  */
 final class SnapshotRecovery {
-    private static final Logger LOG = LoggerFactory.getLogger(SnapshotRecovery.class);
+    private static final Logger LOG = Loggers.of(SnapshotRecovery.class);
 
     private final Disk disk;
     private final SnapshotCatalog catalog;

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.index.CorruptSegments;
 import dev.lockstep.raft.storage.index.EntryIndex;
 import dev.lockstep.raft.storage.index.EntryReader;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Copies the few live entries that pin old segments, such as those of idle groups, to the end of
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * latency, each sync copies a small amount. Runs on the log writer thread.
  */
 final class Cleaner {
-    private static final Logger LOG = LoggerFactory.getLogger(Cleaner.class);
+    private static final Logger LOG = Loggers.of(Cleaner.class);
     private static final int STEP_BYTES = 256 << 10;
 
     /** The step size when the log is full, unless a segment is smaller. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.index.CorruptSegments;
 import dev.lockstep.raft.storage.index.Replicas;
@@ -14,14 +15,13 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Keeps the log within its size limit: drives the {@link Cleaner}, and recycles, deletes or
  * quarantines unneeded segments. Runs on the log writer thread, around each sync.
  */
 final class SpaceReclaimer {
-    private static final Logger LOG = LoggerFactory.getLogger(SpaceReclaimer.class);
+    private static final Logger LOG = Loggers.of(SpaceReclaimer.class);
 
     /** The number of free-space checks between repeated snapshot requests. */
     private static final int CHECKS_BETWEEN_REQUESTS = 16;

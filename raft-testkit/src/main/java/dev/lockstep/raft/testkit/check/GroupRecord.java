@@ -12,9 +12,11 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.testkit.diagnosis.Values;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -248,15 +250,9 @@ final class GroupRecord {
         return known.equals(answer)
                 ? null
                 : group
-                        + ": "
-                        + node
-                        + " applied the command at "
-                        + position
-                        + " and returned "
-                        + answer
-                        + ", but another replica returned "
-                        + known
-                        + ": the state machine isn't deterministic";
+                        + ": replicas returned different results for "
+                        + Values.command(Objects.requireNonNull(commands.at(position.index())))
+                        + Values.difference("first result", known, "result on " + node, answer);
     }
 
     @Nullable Payload answer(long index) {

@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
 
@@ -46,9 +47,17 @@ final class WatchedStateMachine implements StateMachine {
     public SnapshotSource snapshot() {
         long applied = record.appliedBy(node);
         SnapshotSource source = machine.snapshot();
-        return out -> {
-            out.writeLong(applied);
-            source.writeTo(out);
+        return new SnapshotSource() {
+            @Override
+            public void writeTo(DataOutputStream out) throws IOException {
+                out.writeLong(applied);
+                source.writeTo(out);
+            }
+
+            @Override
+            public void close() {
+                source.close();
+            }
         };
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.sim;
 
+import dev.lockstep.raft.testkit.logging.QuietLogging;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -23,6 +24,7 @@ final class Coroutine {
     private final Runnable task;
     private final Semaphore resumed = new Semaphore(0);
     private final Semaphore yielded = new Semaphore(0);
+    private final boolean quiet = QuietLogging.isQuiet();
     private boolean started;
     private boolean done;
     private long sleepNanos;
@@ -78,6 +80,7 @@ final class Coroutine {
 
     private void run() {
         CURRENT.set(this);
+        QuietLogging.setQuiet(quiet);
         try {
             task.run();
         } catch (Throwable e) {

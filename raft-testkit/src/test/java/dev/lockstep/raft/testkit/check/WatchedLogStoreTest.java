@@ -289,7 +289,7 @@ class WatchedLogStoreTest {
         }
         apply(N1, 1);
         answer = "another";
-        breach(() -> apply(N2, 1), "isn't deterministic");
+        breach(() -> apply(N2, 1), "returned different results");
     }
 
     /** Restarts the node and applies all entries up to an index. */

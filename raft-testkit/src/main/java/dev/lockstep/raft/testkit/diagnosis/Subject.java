@@ -1,0 +1,109 @@
+package dev.lockstep.raft.testkit.diagnosis;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.StateMachine;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** The state machine under test. Creates its instances for one run and records what they did. */
+public final class Subject {
+    private final Supplier<? extends StateMachine> factory;
+    private final StateComparison comparison;
+    private final Set<Long> snapshotIndexes = new TreeSet<>();
+    private @Nullable MachineException firstException;
+
+    public Subject(Supplier<? extends StateMachine> factory, StateComparison comparison) {
+        this.factory = factory;
+        this.comparison = comparison;
+    }
+
+    /** Creates a state machine for a replica. */
+    public StateMachine newMachine() {
+        return after(List.of());
+    }
+
+    /**
+     * Checks that no call threw, that snapshots preserve the state, and that the states are equal.
+     *
+     * @param replicas results of {@link #newMachine} that have applied the whole log, by node
+     * @throws AssertionError if the states differ
+     */
+    public void check(
+            List<Command> log, List<Payload> queries, Map<String, StateMachine> replicas) {
+        if (firstException != null) {
+            throw firstException;
+        }
+        Instance fresh = after(log);
+        Payload snapshot = fresh.save();
+        if (comparison.snapshots()) {
+            Clocks.awaitTick();
+            Payload other = after(log).save();
+            if (!Values.isPermutation(snapshot, other)) {
+                throw new AssertionError(
+                        "the snapshots of two instances differ after the same commands"
+                                + Values.difference("first", snapshot, "second", other));
+            }
+        }
+        Object expected = view(fresh);
+        replicas.forEach(
+                (node, replica) -> {
+                    Object actual = view((Instance) replica);
+                    if (!Objects.deepEquals(expected, actual)) {
+                        throw new AssertionError(
+                                "the states differ after the same commands"
+                                        + Values.difference(
+                                                "new instance", expected, node, actual));
+                    }
+                });
+        // The spot check needs about twenty instances, too many if each opens a database.
+        if (!(fresh.machine() instanceof DurableStateMachine)
+                && !new SnapshotExperiments(trials(log, queries)).passesSpotCheck()) {
+            throw new AssertionError(
+                    "an instance restored from a snapshot differs from one that applied the log");
+        }
+    }
+
+    /** Returns the bug that experiments with a failed run's commands and queries show, or null. */
+    public @Nullable Finding diagnose(List<Command> log, List<Payload> queries) {
+        Finding found = new Diagnosis(trials(log, queries)).find();
+        return found == null && firstException != null ? firstException.finding() : found;
+    }
+
+    /** The experiments get their own subject, so that they do not add to this run's record. */
+    private Trials trials(List<Command> log, List<Payload> queries) {
+        return new Trials(new Subject(factory, comparison), log, queries, snapshotIndexes);
+    }
+
+    Instance after(List<Command> commands) {
+        Instance instance = new Instance(this, factory.get());
+        instance.applyAll(commands);
+        return instance;
+    }
+
+    @Nullable Object view(Instance instance) {
+        Function<StateMachine, ?> view = comparison.view();
+        return view == null ? null : view.apply(instance.machine());
+    }
+
+    boolean comparesSnapshots() {
+        return comparison.snapshots();
+    }
+
+    void snapshotOrRestoreAt(long index) {
+        snapshotIndexes.add(index);
+    }
+
+    void threw(MachineException exception) {
+        if (firstException == null) {
+            firstException = exception;
+        }
+    }
+}

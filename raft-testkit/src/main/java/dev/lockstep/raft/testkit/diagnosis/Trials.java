@@ -1,0 +1,150 @@
+package dev.lockstep.raft.testkit.diagnosis;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares prepared instances with a reference instance that only applied the log. A position is a
+ * number of commands from the start of the log.
+ */
+final class Trials {
+    private static final int SPREAD_POSITIONS = 8;
+    private static final int MAX_POSITIONS = 32;
+
+    private final Subject subject;
+    private final List<Command> log;
+    private final List<Payload> queries;
+    private final NavigableSet<Integer> positions = new TreeSet<>();
+    private final Map<Integer, Reference> references = new HashMap<>();
+
+    private record Reference(List<Payload> results, List<Observation> state) {}
+
+    /** One visible part of a state. */
+    record Observation(String what, @Nullable Object value) {}
+
+    Trials(Subject subject, List<Command> log, List<Payload> queries, Set<Long> snapshotIndexes) {
+        this.subject = subject;
+        this.log = log;
+        this.queries = queries;
+        for (int i = 0; i <= SPREAD_POSITIONS; i++) {
+            positions.add(log.size() * i / SPREAD_POSITIONS);
+        }
+        positions.add(Math.max(0, log.size() - 1));
+        for (int at = log.size(); at > 0 && positions.size() < MAX_POSITIONS; at--) {
+            if (snapshotIndexes.contains(log.get(at - 1).position().index())) {
+                positions.add(at);
+            }
+        }
+    }
+
+    Subject subject() {
+        return subject;
+    }
+
+    int end() {
+        return log.size();
+    }
+
+    List<Command> commands(int from, int to) {
+        return log.subList(from, to);
+    }
+
+    List<Payload> queries() {
+        return queries;
+    }
+
+    /** Returns evenly spread positions, and those of the run's last snapshots and restores. */
+    NavigableSet<Integer> positions() {
+        return positions;
+    }
+
+    Instance at(int position) {
+        return subject.after(commands(0, position));
+    }
+
+    /** Compares instances that should be at a position, both there and over the rest of the log. */
+    @Nullable Difference compareFrom(int position, Supplier<Instance> prepared) {
+        Difference later = compare(prepared, position, end(), List.of());
+        return later != null ? later : compare(prepared, position, position, List.of());
+    }
+
+    /**
+     * Compares the results of a range of commands, and the state after it.
+     *
+     * @param interleaved queries to evaluate in turn between the commands, and all after them
+     * @throws MachineException if the reference instance throws
+     */
+    @Nullable Difference compare(
+            Supplier<Instance> prepared, int from, int to, List<Payload> interleaved) {
+        Reference reference = references.computeIfAbsent(to, this::reference);
+        try {
+            Instance instance = prepared.get();
+            for (int i = from; i < to; i++) {
+                if (!interleaved.isEmpty()) {
+                    answer(instance, interleaved.get(i % interleaved.size()));
+                }
+                Payload result = instance.apply(log.get(i));
+                if (!result.equals(reference.results().get(i))) {
+                    return new Difference(
+                            Values.command(log.get(i)), reference.results().get(i), result);
+                }
+            }
+            interleaved.forEach(query -> answer(instance, query));
+            return firstDifference(reference.state(), state(instance));
+        } catch (MachineException e) {
+            return new Difference("an exception", null, e);
+        }
+    }
+
+    private Reference reference(int position) {
+        Instance instance = at(0);
+        List<Payload> results = commands(0, position).stream().map(instance::apply).toList();
+        return new Reference(results, state(instance));
+    }
+
+    /** The view may be a live collection, so the instance must not be used afterwards. */
+    private List<Observation> state(Instance instance) {
+        List<Observation> state = answers(instance);
+        state.add(new Observation(Difference.VIEW, subject.view(instance)));
+        return state;
+    }
+
+    List<Observation> answers(Instance instance) {
+        List<Observation> answers = new ArrayList<>();
+        for (Payload query : queries) {
+            answers.add(new Observation("query " + Values.show(query), answer(instance, query)));
+        }
+        answers.add(new Observation(Difference.HASH, instance.stateHash()));
+        return answers;
+    }
+
+    /** A query may reject a state by throwing, as long as every instance does. */
+    private static Object answer(Instance instance, Payload query) {
+        try {
+            return instance.query(query);
+        } catch (MachineException e) {
+            return Objects.requireNonNull(e.getCause()).getClass();
+        }
+    }
+
+    static @Nullable Difference firstDifference(
+            List<Observation> expected, List<Observation> actual) {
+        for (int i = 0; i < expected.size(); i++) {
+            Observation one = expected.get(i);
+            if (!Objects.deepEquals(one.value(), actual.get(i).value())) {
+                return new Difference(one.what(), one.value(), actual.get(i).value());
+            }
+        }
+        return null;
+    }
+}
