@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,8 +52,10 @@ public final class RaftHost implements AutoCloseable {
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(20);
 
     private final HostRuntime runtime;
+    private final Workers workers;
 
-    private RaftHost(HostRuntime runtime) {
+    private RaftHost(Workers workers, HostRuntime runtime) {
+        this.workers = workers;
         this.runtime = runtime;
     }
 
@@ -80,7 +83,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private RaftGroup groupOf(GroupHandle handle) {
-        return new OpenGroup(handle, runtime.identity());
+        return workers.decorate(RaftGroup.class, new OpenGroup(handle, runtime.identity()));
+    }
+
+    private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+        return workers.call(() -> runtime.failStop().call(operation));
     }
 
     /** Returns this host's current status. Does not block, but visits every group. */
@@ -245,7 +252,7 @@ public final class RaftHost implements AutoCloseable {
      *     a transfer
      */
     public CompletableFuture<LeaderBalance> balanceLeaders() {
-        return runtime.failStop().call(() -> runtime.balanceLeaders());
+        return call(runtime::balanceLeaders);
     }
 
     /**
@@ -269,7 +276,7 @@ public final class RaftHost implements AutoCloseable {
      *     as a member, and with {@link OutcomeUnknown} if the disk is full or has failed
      */
     public CompletableFuture<Void> remove(String group) {
-        return runtime.failStop().call(() -> runtime.groups().remove(GroupId.of(group), false));
+        return call(() -> runtime.groups().remove(GroupId.of(group), false));
     }
 
     /**
@@ -279,7 +286,7 @@ public final class RaftHost implements AutoCloseable {
      * acknowledged data.
      */
     public CompletableFuture<Void> removeThoughMember(String group) {
-        return runtime.failStop().call(() -> runtime.groups().remove(GroupId.of(group), true));
+        return call(() -> runtime.groups().remove(GroupId.of(group), true));
     }
 
     /**
@@ -558,7 +565,9 @@ public final class RaftHost implements AutoCloseable {
                             options, groupOptions, optionsLookup, hostTransport.maxMessageBytes());
             LogStore store = hostStorage.open(clusterId, self);
             try {
+                Workers hostWorkers = workers == null ? new Threads(self) : workers;
                 return new RaftHost(
+                        hostWorkers,
                         HostRuntime.start(
                                 new HostRuntime.Parts(
                                         store,
@@ -568,7 +577,7 @@ public final class RaftHost implements AutoCloseable {
                                         listener,
                                         metrics,
                                         clock,
-                                        workers == null ? new Threads(self) : workers,
+                                        hostWorkers,
                                         callbacks,
                                         coreThreads,
                                         applyThreads,

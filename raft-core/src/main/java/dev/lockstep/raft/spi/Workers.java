@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** Creates a host's event loops: threads in production, or loops in virtual time in simulation. */
 @FunctionalInterface
@@ -23,6 +24,25 @@ public interface Workers {
      */
     default boolean canStall() {
         return true;
+    }
+
+    /**
+     * Returns the object that the application receives for a handle, such as an open group. A
+     * simulation wraps it, so that waiting for its futures runs the loops. The default returns the
+     * handle itself.
+     *
+     * @param api the interface through which the application uses the handle
+     */
+    default <T> T decorate(Class<T> api, T handle) {
+        return handle;
+    }
+
+    /**
+     * Starts an operation of the host on the calling thread, and returns the future that the
+     * application receives. A simulation wraps the future as in {@link #decorate}.
+     */
+    default <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+        return operation.get();
     }
 
     /**

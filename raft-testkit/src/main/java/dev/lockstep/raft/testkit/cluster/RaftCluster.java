@@ -149,8 +149,7 @@ public final class RaftCluster implements AutoCloseable {
     }
 
     /**
-     * Returns a node's host, for applications that open groups themselves. In a simulated cluster,
-     * wait for the futures of such groups with {@link #join}.
+     * Returns a node's host, for applications that open groups themselves.
      *
      * @throws IllegalStateException if the node is down
      */

@@ -24,8 +24,8 @@ final class SimulatedCalls implements InvocationHandler {
         this.thread = thread;
     }
 
-    static RaftGroup of(RaftGroup group, NodeId node, TestThread thread) {
-        return (RaftGroup) new SimulatedCalls(group, node, thread).proxy(RaftGroup.class);
+    static <T> T of(Class<T> api, T handle, NodeId node, TestThread thread) {
+        return api.cast(new SimulatedCalls(handle, node, thread).proxy(api));
     }
 
     private Object proxy(Class<?> api) {
@@ -35,6 +35,13 @@ final class SimulatedCalls implements InvocationHandler {
     @Override
     public @Nullable Object invoke(Object proxy, Method method, @Nullable Object @Nullable [] args)
             throws Throwable {
+        if (method.getDeclaringClass() == Object.class) {
+            return args == null ? method.invoke(target) : proxy == args[0]; // only equals has one
+        }
+        if (isInherited(method)) {
+            // On the target, a view such as a TypedGroup would bypass this proxy.
+            return InvocationHandler.invokeDefault(proxy, method, args);
+        }
         thread.enter();
         try {
             Object answer = method.invoke(target, args);
@@ -47,6 +54,13 @@ final class SimulatedCalls implements InvocationHandler {
         } finally {
             thread.leave();
         }
+    }
+
+    private boolean isInherited(Method method) throws NoSuchMethodException {
+        return method.isDefault()
+                && target.getClass()
+                        .getMethod(method.getName(), method.getParameterTypes())
+                        .isDefault();
     }
 
     /** Also proxies API objects in results, such as sessions. */

@@ -113,7 +113,7 @@ final class SimulatedEnvironment implements Environment {
                                                                                     + processCount))
                                                     .withSegmentBytes(SEGMENT_BYTES)))
                             .transport(network.transport(node, life, true))
-                            .workers(life)
+                            .workers(new SimulatedWorkers(life, node, thread))
                             .clock(machine.clock)
                             .seed(time.random().fork("host " + processCount).nextLong())
                             .coreThreads(2)
@@ -217,7 +217,7 @@ final class SimulatedEnvironment implements Environment {
         thread.enter();
         try {
             StateMachine watched = safety.watch(GroupId.of(group), node, machine);
-            return SimulatedCalls.of(host.open(group, founders, watched), node, thread);
+            return host.open(group, founders, watched);
         } finally {
             thread.leave();
         }

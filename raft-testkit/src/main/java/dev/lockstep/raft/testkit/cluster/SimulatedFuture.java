@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,12 @@ final class SimulatedFuture<T> extends CompletableFuture<T> {
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new SimulatedFuture<>(thread);
+    }
+
+    /** The JDK's minimal stage would derive plain futures, which do not advance virtual time. */
+    @Override
+    public CompletionStage<T> minimalCompletionStage() {
+        return copy();
     }
 
     @Override

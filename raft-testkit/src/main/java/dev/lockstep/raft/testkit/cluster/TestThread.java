@@ -27,9 +27,8 @@ final class TestThread {
     /** The error for a wait that does not advance virtual time. */
     static final String STUCK =
             "virtual time does not advance while the test waits for a future that did"
-                    + " not come from a ReplicatedGroup, such as CompletableFuture.allOf(...) "
-                    + "or a future of a group opened directly on a RaftHost; wait with "
-                    + "RaftCluster.join(...)";
+                    + " not come from the cluster, such as CompletableFuture.allOf(...); "
+                    + "wait with RaftCluster.join(...)";
 
     private final VirtualTime time;
     private final Runnable stuck;
@@ -148,8 +147,8 @@ final class TestThread {
      * @param changes whether the call may take effect even if it never completes
      * @param form converts the result
      */
-    <T> CompletableFuture<T> waitable(
-            NodeId node, boolean changes, CompletableFuture<?> answer, Function<Object, T> form) {
+    <A, T> CompletableFuture<T> waitable(
+            NodeId node, boolean changes, CompletableFuture<A> answer, Function<A, T> form) {
         SimulatedFuture<T> future = new SimulatedFuture<>(this);
         long number = ++asked;
         pending.put(number, new PendingCall(node, changes, future));

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.CountDownLatch;
@@ -255,7 +256,7 @@ class RaftClusterExtensionTest {
         @RaftClusterTest(nodes = 1, simulated = true)
         void waitsForWhatDoesNotMoveTime(RaftCluster cluster) {
             RaftGroup own = cluster.host("n1").open("own", new Sum());
-            own.awaitLeader().join();
+            CompletableFuture.allOf(own.awaitLeader()).join();
         }
     }
 
