@@ -88,6 +88,7 @@ public interface SnapshotStore {
 
         /**
          * Returns whether the snapshot should still be published. Called once its data is durable.
+         * If not, {@link SnapshotStore#write} throws an {@link IOException}.
          */
         default boolean isWanted() {
             return true;

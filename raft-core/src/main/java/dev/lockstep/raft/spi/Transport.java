@@ -10,11 +10,13 @@ import org.jspecify.annotations.Nullable;
  * Carries messages between the hosts of a cluster. An instance belongs to one host, which starts
  * and closes it.
  *
- * <p>A transport may lose, delay and reorder messages. It must:
+ * <p>A transport may lose, delay and reorder messages, within the limits of {@link #send}. It must:
  *
  * <ul>
  *   <li>deliver each message at most once, because a duplicated forwarded proposal would be
  *       appended twice;
+ *   <li>exchange {@link HostIdentity} in a handshake, refuse a wrong cluster or node, and report
+ *       that to {@link Receiver#refused};
  *   <li>detect corrupt messages and drop them;
  *   <li>keep bulk data from delaying or crowding out votes and heartbeats (see {@link Lane});
  *   <li>support concurrent calls to {@link #send} and {@link #flush}.
@@ -53,7 +55,8 @@ public interface Transport extends AutoCloseable {
     /**
      * Returns the size in bytes of the largest message that {@link #send} accepts. The default is
      * unlimited. A host does not start if its commands or snapshot chunks could be larger, because
-     * an entry that cannot be sent would block its group forever.
+     * an entry that cannot be sent would block its group forever. The host allows 4,096 bytes per
+     * message for everything but that data.
      */
     default long maxMessageBytes() {
         return Long.MAX_VALUE;

@@ -1,0 +1,148 @@
+package dev.lockstep.raft.testkit.contract;
+
+import dev.lockstep.raft.message.AppendAccepted;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.CountCopies;
+import dev.lockstep.raft.message.EntryCopy;
+import dev.lockstep.raft.message.FetchEntry;
+import dev.lockstep.raft.message.FetchSnapshot;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.HeartbeatReply;
+import dev.lockstep.raft.message.HostAnswer;
+import dev.lockstep.raft.message.HostQuestion;
+import dev.lockstep.raft.message.InstallPosition;
+import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.LeaderClaim;
+import dev.lockstep.raft.message.LogTimeReply;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.PreVoteReply;
+import dev.lockstep.raft.message.ProposalReply;
+import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestChange;
+import dev.lockstep.raft.message.RequestLogTime;
+import dev.lockstep.raft.message.RequestPreVote;
+import dev.lockstep.raft.message.RequestReadIndex;
+import dev.lockstep.raft.message.RequestSleep;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.message.StateReport;
+import dev.lockstep.raft.message.StateVerdict;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.message.VoteReply;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SnapshotId;
+import dev.lockstep.raft.model.StateHash;
+import dev.lockstep.raft.spi.Lane;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Messages whose fields differ from each other and exceed 32 bits, to expose encoding mistakes. */
+final class SampleMessages {
+    private static final long TERM = (1L << 33) + 1;
+    private static final long INDEX = (1L << 34) + 2;
+    private static final long ID = (1L << 62) + 3;
+    private static final LogPosition POSITION = new LogPosition(TERM - 1, INDEX + 5);
+    private static final SnapshotId SNAPSHOT = new SnapshotId(POSITION, 1L << 40, -17);
+
+    private SampleMessages() {}
+
+    /** Returns a message for a lane. Control messages have no payload. */
+    static Message in(Lane lane, int payloadBytes) {
+        Payload payload = Samples.payload(payloadBytes);
+        return switch (lane) {
+            case CONTROL -> new VoteReply(TERM, true);
+            case LOG ->
+                    new AppendEntries(
+                            1,
+                            LogPosition.ZERO,
+                            List.of(new Entry(1, 1, EntryKind.COMMAND, 1, payload)),
+                            0);
+            case SNAPSHOT -> new SnapshotChunk(SNAPSHOT, INDEX, payload);
+        };
+    }
+
+    static List<Message> ofEveryType() {
+        List<Entry> entries = Samples.entriesOfEveryKind();
+        List<Message> all =
+                new ArrayList<>(
+                        List.of(
+                                new AppendEntries(TERM, LogPosition.ZERO, entries, 2),
+                                new AppendEntries(
+                                        TERM,
+                                        LogPosition.ZERO,
+                                        entries.stream().map(Entry::forWitness).toList(),
+                                        2),
+                                new AppendEntries(TERM, POSITION, List.of(), INDEX),
+                                new AppendAccepted(TERM, INDEX, 7),
+                                new AppendRejected(TERM, INDEX + 9, POSITION),
+                                new HeartbeatReply(TERM, ID, INDEX, 7, 8),
+                                new RequestPreVote(TERM, POSITION),
+                                new TimeoutNow(TERM),
+                                new Resignation(TERM),
+                                new InstallSnapshot(
+                                        TERM, POSITION, INDEX, Samples.replica(Samples.N3)),
+                                new InstallPosition(TERM, Samples.meta(TERM - 1, INDEX)),
+                                new FetchSnapshot(INDEX, null, 0),
+                                new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1),
+                                in(Lane.SNAPSHOT, 1000),
+                                SnapshotChunk.NONE,
+                                new FetchEntry(POSITION),
+                                new EntryCopy(entries.get(0)),
+                                new RequestSleep(TERM, POSITION, INDEX),
+                                new CountCopies(ID, INDEX),
+                                new RequestLogTime(ID),
+                                new FoundingState(List.of(Samples.N1, Samples.N2), null, false)));
+        all.addAll(withFlags(true));
+        all.addAll(withFlags(false));
+        for (EntryKind kind : EntryKind.values()) {
+            if (kind.isForClients()) {
+                all.add(new ForwardProposal(TERM, ID, kind, Samples.payload(60)));
+            }
+        }
+        for (ProposalReply.Outcome outcome : ProposalReply.Outcome.values()) {
+            all.add(new ProposalReply(TERM, ID, outcome, INDEX, Samples.payload(9)));
+        }
+        for (MembershipChange.Action action : MembershipChange.Action.values()) {
+            all.add(
+                    new RequestChange(
+                            ID,
+                            new MembershipChange(
+                                    List.of(new MembershipChange.Step(action, Samples.N3)),
+                                    INDEX)));
+        }
+        for (StateHash.Part part : StateHash.Part.values()) {
+            all.add(new StateVerdict(TERM, part, new StateHash(INDEX, -ID, ID, true, -5)));
+        }
+        return all;
+    }
+
+    private static List<Message> withFlags(boolean flag) {
+        List<LeaderClaim> claims =
+                flag ? List.of(new LeaderClaim(-ID, TERM), new LeaderClaim(ID, 2)) : List.of();
+        return List.of(
+                new Heartbeat(TERM, INDEX, ID, flag),
+                new RequestReadIndex(TERM, ID, flag),
+                new ReadIndexReply(TERM, ID, flag, INDEX),
+                new PreVoteReply(TERM, flag, flag ? null : Samples.N3, !flag),
+                new RequestVote(TERM, POSITION, flag),
+                new VoteReply(TERM, flag),
+                new FoundingState(
+                        List.of(Samples.N1, Samples.N2),
+                        flag ? Samples.FOUNDING : Samples.FOUNDING.completed(),
+                        flag),
+                new StateReport(TERM, new StateHash(INDEX, -ID, ID, flag, flag ? -5 : 0)),
+                new SleepReply(TERM, INDEX, flag),
+                new HostQuestion(claims),
+                new HostAnswer(ID, INDEX, claims),
+                new LogTimeReply(ID, INDEX, flag));
+    }
+}
