@@ -13,6 +13,7 @@ module dev.lockstep.raft.testkit {
     exports dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.testkit.check;
     exports dev.lockstep.raft.testkit.cluster;
+    exports dev.lockstep.raft.testkit.contract;
     exports dev.lockstep.raft.testkit.disk;
     exports dev.lockstep.raft.testkit.net;
     exports dev.lockstep.raft.testkit.report;
@@ -21,4 +22,7 @@ module dev.lockstep.raft.testkit {
 
     provides dev.lockstep.raft.runtime.logging.Loggers.Decorator with
             dev.lockstep.raft.testkit.logging.QuietLogging;
+
+    opens dev.lockstep.raft.testkit.contract to
+            org.junit.platform.commons;
 }
