@@ -1,7 +1,8 @@
 package dev.lockstep.raft.testkit;
 
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.testkit.check.Operation;
-import dev.lockstep.raft.testkit.check.Verdict;
+import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.report.RunReport;
 import dev.lockstep.raft.testkit.report.RunReport.Result;
 import dev.lockstep.raft.testkit.report.ShiVizTrace;
@@ -57,19 +58,11 @@ final class RunRecorder {
 
     /** Writes both files. Returns lines that say where they are, or why they are missing. */
     String write(long seed, String replay, String cause) {
-        return write(
-                System.getProperty(DIRECTORY_PROPERTY, "target/lockstep"), seed, replay, cause);
-    }
-
-    String write(String directory, long seed, String replay, String cause) {
-        List<? extends Operation<?, ?>> involved =
-                workload != null && cause.contains(Verdict.Kind.VIOLATED.name())
-                        ? counterexample(workload)
-                        : List.of();
-        long endNanos = involved.isEmpty() ? time.now() : involved.get(0).returnedNanos();
+        RunReport report = report(seed, replay).check("Simulation", Result.FAILED, cause);
+        long endNanos = workload == null ? time.now() : addViolation(workload, report);
         ShiVizTrace trace = events.traceUntil(endNanos);
-        trace.local("simulator", VirtualTime.seconds(endNanos) + " FAILED: " + cause);
-        RunReport report = report(seed, replay).check("Simulation", Result.FAILED, cause, involved);
+        trace.local("simulator", VirtualTime.seconds(time.now()) + " FAILED: " + cause);
+        String directory = System.getProperty(DIRECTORY_PROPERTY, "target/lockstep");
         // Different tests often fail on the same seed.
         String name =
                 String.format(
@@ -92,8 +85,44 @@ final class RunRecorder {
         }
     }
 
-    private static <I, O> List<Operation<I, O>> counterexample(Workload<I, O> workload) {
-        return workload.application().counterexample(workload.history().operations());
+    /**
+     * Adds a timeline if clients saw a violation, whichever check ended the run.
+     *
+     * @return when the offending operation returned, or else the end of the run
+     */
+    private <I, O> long addViolation(Workload<I, O> clients, RunReport report) {
+        List<Operation<I, O>> involved;
+        try {
+            involved = clients.application().counterexample(clients.history().operations());
+        } catch (RuntimeException | AssertionError e) {
+            // An error in the application's model must not replace the failure being reported.
+            report.check("Linearizability", Result.UNDECIDED, "the check threw " + e);
+            return time.now();
+        }
+        if (involved.isEmpty()) {
+            return time.now();
+        }
+        report.check(
+                "Linearizability",
+                Result.FAILED,
+                "",
+                involved.stream().map(RunRecorder::readable).toList());
+        return involved.get(0).returnedNanos();
+    }
+
+    private static Operation<?, ?> readable(Operation<?, ?> operation) {
+        if (!(operation.output() instanceof Payload result)) {
+            return operation;
+        }
+        return new Operation<>(
+                operation.client(),
+                operation.input(),
+                Values.show(result),
+                operation.outcome(),
+                operation.invoked(),
+                operation.returned(),
+                operation.invokedNanos(),
+                operation.returnedNanos());
     }
 
     private RunReport report(long seed, String replay) {
