@@ -9,4 +9,7 @@
     <root level="WARN">
         <appender-ref ref="stderr"/>
     </root>
+    <!-- The harness reports container failures itself. -->
+    <logger name="org.testcontainers" level="OFF"/>
+    <logger name="tc" level="OFF"/>
 </configuration>

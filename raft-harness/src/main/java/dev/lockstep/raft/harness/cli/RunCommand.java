@@ -3,6 +3,7 @@ package dev.lockstep.raft.harness.cli;
 import dev.lockstep.raft.harness.Harness;
 import dev.lockstep.raft.harness.kv.KvApplication;
 import dev.lockstep.raft.harness.kv.KvClient;
+import dev.lockstep.raft.harness.kv.KvImage;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
 import dev.lockstep.raft.harness.workload.Workloads;
@@ -132,7 +133,7 @@ final class RunCommand implements Callable<Integer> {
                         : List.of();
         Harness.Builder harness = configure(new KvApplication(current, previous), nemeses);
         if (backend.equals("docker")) {
-            throw new IOException("this build has no container backend");
+            harness.backend(KvImage.backend(checkout.serverModule(), current, previous));
         }
         return harness.build().run().passed() ? 0 : 1;
     }
