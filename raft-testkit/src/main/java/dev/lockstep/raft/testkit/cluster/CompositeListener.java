@@ -7,7 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards each event to the safety checker's listener, then to the test's. */
+/** Forwards each event to one of the testkit's listeners, then to the test's. */
 final class CompositeListener implements InvocationHandler {
     private final RaftListener checker;
     private final RaftListener tests;

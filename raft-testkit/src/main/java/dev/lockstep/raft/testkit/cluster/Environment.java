@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
@@ -76,4 +77,11 @@ interface Environment {
      * @param keep whether to keep the files mentioned by {@link #diagnostics}
      */
     void close(boolean keep) throws IOException;
+
+    /**
+     * Returns a group's applied commands, or none if they cannot be replayed outside the cluster.
+     */
+    default List<Command> replayableCommands(String group) {
+        return List.of();
+    }
 }

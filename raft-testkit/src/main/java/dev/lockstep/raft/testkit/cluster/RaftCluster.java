@@ -53,6 +53,7 @@ public final class RaftCluster implements AutoCloseable {
     private final Map<String, ReplicatedGroup<?>> groups = new ConcurrentSkipListMap<>();
     private final Partitions cuts = new Partitions();
     private final DeferredFailures deferredFailures = new DeferredFailures();
+    private final SnapshotOutcomes snapshots = new SnapshotOutcomes();
     private volatile RaftOptions options = RaftOptions.defaults();
     private volatile Function<String, RaftListener> listeners = node -> new RaftListener() {};
     private boolean begun;
@@ -370,6 +371,15 @@ public final class RaftCluster implements AutoCloseable {
         return deferredFailures.all();
     }
 
+    SnapshotOutcomes snapshots() {
+        return snapshots;
+    }
+
+    /** Returns the groups opened by {@link #open}, or none if the cluster can no longer be used. */
+    List<ReplicatedGroup<?>> groups() {
+        return closed || environment.misuse() != null ? List.of() : List.copyOf(groups.values());
+    }
+
     List<String> running() {
         return hosts.keySet().stream().map(NodeId::value).toList();
     }
@@ -419,7 +429,13 @@ public final class RaftCluster implements AutoCloseable {
 
     private RaftHost startHost(NodeId node) {
         try {
-            RaftHost host = environment.start(node, nodes, options, listeners.apply(node.value()));
+            RaftHost host =
+                    environment.start(
+                            node,
+                            nodes,
+                            options,
+                            CompositeListener.of(
+                                    snapshots.listener(node), listeners.apply(node.value())));
             hosts.put(node, host);
             return host;
         } catch (IOException e) {

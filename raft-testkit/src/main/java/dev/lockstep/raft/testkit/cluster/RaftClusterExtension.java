@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit.cluster;
 
+import dev.lockstep.raft.testkit.check.SafetyBreach;
+import dev.lockstep.raft.testkit.diagnosis.Finding;
 import java.lang.reflect.AnnotatedElement;
 import java.util.List;
 import java.util.Optional;
@@ -8,10 +10,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.ExtensionConfigurationException;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
@@ -19,7 +23,11 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * extension.
  */
 public final class RaftClusterExtension
-        implements ParameterResolver, AfterEachCallback, AfterAllCallback {
+        implements ParameterResolver,
+                TestExecutionExceptionHandler,
+                AfterTestExecutionCallback,
+                AfterEachCallback,
+                AfterAllCallback {
     private static final ExtensionContext.Namespace CLUSTERS =
             ExtensionContext.Namespace.create(RaftClusterExtension.class);
 
@@ -88,6 +96,47 @@ public final class RaftClusterExtension
         return wanted.seed() != 0
                 ? wanted.seed()
                 : 1 + Integer.toUnsignedLong(context.getUniqueId().hashCode());
+    }
+
+    /** Puts the cause first if experiments show why the replicas of a simulated cluster differ. */
+    @Override
+    public void handleTestExecutionException(ExtensionContext context, Throwable failure)
+            throws Throwable {
+        RaftCluster used = clusterOf(context);
+        if (used == null) {
+            throw failure;
+        }
+        for (ReplicatedGroup<?> group : used.groups()) {
+            try {
+                Finding finding = group.diagnose(isBreach(failure));
+                if (finding != null) {
+                    throw new AssertionError(finding.text(), failure);
+                }
+            } catch (RuntimeException e) {
+                failure.addSuppressed(e); // from the test's factory or view
+            }
+        }
+        throw failure;
+    }
+
+    private static boolean isBreach(@Nullable Throwable failure) {
+        return failure != null && (failure instanceof SafetyBreach || isBreach(failure.getCause()));
+    }
+
+    /** Checks snapshots before {@code @AfterEach} methods release what the state machines use. */
+    @Override
+    public void afterTestExecution(ExtensionContext context) {
+        RaftCluster used = clusterOf(context);
+        if (used != null) {
+            if (context.getExecutionException().isEmpty() && used.deferredFailures().isEmpty()) {
+                used.groups().forEach(ReplicatedGroup::trySnapshot);
+            }
+            used.snapshots().assertNoneFailed();
+        }
+    }
+
+    private static @Nullable RaftCluster clusterOf(ExtensionContext context) {
+        return context.getStore(CLUSTERS).get(wanted(context).by(), RaftCluster.class);
     }
 
     @Override

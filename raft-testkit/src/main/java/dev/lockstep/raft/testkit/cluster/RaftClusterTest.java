@@ -31,7 +31,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  *
  * <p>If a test fails, a suppressed exception gives the seed or the directory in which the files
  * were kept. A test also fails if a replica halted, for example because its state machine threw an
- * exception or diverged from the others.
+ * exception or diverged from the others, or if a replica's latest snapshot failed. A group that
+ * took no snapshot takes one after the test, unless its state machine is durable.
  */
 @Documented
 @Inherited

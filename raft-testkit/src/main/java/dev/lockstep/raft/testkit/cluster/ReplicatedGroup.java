@@ -7,11 +7,18 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.diagnosis.Finding;
+import dev.lockstep.raft.testkit.diagnosis.StateComparison;
+import dev.lockstep.raft.testkit.diagnosis.Subject;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -26,12 +33,18 @@ import org.jspecify.annotations.Nullable;
  * @param <M> the state machine type
  */
 public final class ReplicatedGroup<M extends StateMachine> {
+    private static final Duration SNAPSHOT_WAIT = Duration.ofSeconds(2);
+
     private final RaftCluster cluster;
     private final Environment environment;
     private final String name;
     private final List<NodeId> founders;
     private final Supplier<? extends M> machine;
     private final Map<NodeId, Replica<M>> replicas = new ConcurrentSkipListMap<>();
+    private volatile boolean durable;
+
+    /** The view by which {@link #assertSameState} last found a difference. */
+    private volatile @Nullable Function<? super M, ?> differingView;
 
     private record Replica<M>(RaftGroup group, M machine) {}
 
@@ -50,6 +63,7 @@ public final class ReplicatedGroup<M extends StateMachine> {
 
     void openOn(NodeId node, RaftHost host) {
         M fresh = machine.get();
+        durable = fresh instanceof DurableStateMachine;
         RaftGroup group = environment.open(host, name, founders, fresh);
         replicas.put(node, new Replica<>(group, fresh));
     }
@@ -150,8 +164,43 @@ public final class ReplicatedGroup<M extends StateMachine> {
             members().forEach((node, replica) -> views.put(node, view.apply(replica.machine)));
         } while (applied.get() != appliedByAll());
         if (new HashSet<>(views.values()).size() > 1) {
+            differingView = view;
             throw new AssertionError("the replicas of " + name + " differ: " + views);
         }
+    }
+
+    /**
+     * Takes a snapshot on one replica if the test took none. A durable state machine is skipped: it
+     * would only sync its store, which the test may have closed.
+     */
+    void trySnapshot() {
+        if (durable || cluster.snapshots().wasAttempted(name)) {
+            return;
+        }
+        for (Replica<M> replica : replicas.values()) {
+            GroupStatus status = replica.group.status();
+            if (status.applied() > 0
+                    && (status.role() == Role.LEADER || status.role() == Role.FOLLOWER)) {
+                CompletableFuture<?> unusedRequest = replica.group.snapshot();
+                boolean unusedInTime =
+                        environment.waitUntil(
+                                () -> cluster.snapshots().wasAttempted(name), SNAPSHOT_WAIT);
+                return;
+            }
+        }
+    }
+
+    /** Returns the bug that made the replicas' results or states differ, or null. */
+    @SuppressWarnings("unchecked") // the view receives only instances from the factory
+    @Nullable Finding diagnose(boolean resultsDiffer) {
+        Function<? super M, ?> view = differingView;
+        List<Command> log = environment.replayableCommands(name);
+        // Another instance of a durable state machine might open a replica's store.
+        if (durable || log.isEmpty() || (view == null && !resultsDiffer)) {
+            return null;
+        }
+        return new Subject(machine, new StateComparison((Function<StateMachine, ?>) view, false))
+                .diagnose(log, List.of());
     }
 
     /** Returns the last log index if all running members have applied it, otherwise 0. */

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -49,6 +50,7 @@ final class SimulatedEnvironment implements Environment {
     private final List<PeerAddress> peers = new ArrayList<>();
     private final Map<NodeId, Machine> machines = new HashMap<>();
     private int processCount;
+    private boolean hasSleeper;
     private volatile boolean isStuck;
 
     /** The state of a node that survives restarts. */
@@ -201,6 +203,7 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public Consumer<Duration> sleeper() {
         time.allowSleep();
+        hasSleeper = true;
         return duration -> time.sleep(duration.toNanos());
     }
 
@@ -251,5 +254,10 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public void close(boolean keep) {
         thread.close();
+    }
+
+    @Override
+    public List<Command> replayableCommands(String group) {
+        return hasSleeper ? List.of() : safety.commands(GroupId.of(group));
     }
 }
