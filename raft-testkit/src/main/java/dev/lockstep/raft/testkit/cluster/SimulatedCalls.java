@@ -42,6 +42,10 @@ final class SimulatedCalls implements InvocationHandler {
             // On the target, a view such as a TypedGroup would bypass this proxy.
             return InvocationHandler.invokeDefault(proxy, method, args);
         }
+        if (method.getName().equals("id") || method.getName().equals("status")) {
+            // These only read, and must explain a failure while another thread holds the cluster.
+            return method.invoke(target, args);
+        }
         thread.enter();
         try {
             Object answer = method.invoke(target, args);
