@@ -8,9 +8,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Waits for a cluster to reach a state, retrying requests that fail. */
 final class Recovery {
-    /** Long enough for five JVMs to start on an overloaded machine. */
-    private static final Duration TIMEOUT = Duration.ofMinutes(2);
-
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     /** One attempt, which throws if the state has not been reached. */
@@ -20,10 +17,12 @@ final class Recovery {
 
     private final Cluster cluster;
     private final Ticker ticker;
+private final Duration timeout;
 
-    Recovery(Cluster cluster, Ticker ticker) {
+    Recovery(Cluster cluster, Ticker ticker, Duration timeout) {
         this.cluster = cluster;
         this.ticker = ticker;
+this.timeout = timeout;
     }
 
     String leader() throws IOException {
@@ -59,7 +58,7 @@ final class Recovery {
             } catch (IOException e) {
                 List<String> exits = cluster.unexpectedExits();
                 long elapsedNanos = ticker.nanoTime() - start;
-                if (!exits.isEmpty() || elapsedNanos >= TIMEOUT.toNanos()) {
+                if (!exits.isEmpty() || elapsedNanos >= timeout.toNanos()) {
                     throw new RecoveryException(
                             "gave up waiting for "
                                     + goal

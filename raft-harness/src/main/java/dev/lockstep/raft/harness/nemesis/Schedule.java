@@ -32,16 +32,21 @@ public final class Schedule {
 
     private final List<Nemesis> nemeses;
     private final long seed;
+private final Duration recoveryTimeout;
     private final Ticker ticker;
 
-    /** Creates a schedule. Without nemeses, it only waits. */
-    public Schedule(List<Nemesis> nemeses, long seed) {
-        this(nemeses, seed, Ticker.SYSTEM);
+    /** Creates a schedule. Without nemeses, it only waits.
+ *
+ * @param recoveryTimeout how long each step of a recovery may take, such as the start of a node
+ */
+    public Schedule(List<Nemesis> nemeses, long seed, Duration recoveryTimeout) {
+        this(nemeses, seed, recoveryTimeout, Ticker.SYSTEM);
     }
 
-    Schedule(List<Nemesis> nemeses, long seed, Ticker ticker) {
+    Schedule(List<Nemesis> nemeses, long seed, Duration recoveryTimeout, Ticker ticker) {
         this.nemeses = List.copyOf(nemeses);
         this.seed = seed;
+this.recoveryTimeout = recoveryTimeout;
         this.ticker = ticker;
     }
 
@@ -61,7 +66,7 @@ public final class Schedule {
         long start = ticker.nanoTime();
         // The first values of Random are similar for similar seeds, so mix the seed.
         Random random = new Random(new SplittableRandom(seed).nextLong());
-        Recovery recovery = new Recovery(cluster, ticker);
+        Recovery recovery = new Recovery(cluster, ticker, recoveryTimeout);
         List<Nemesis> round = shuffled(random);
         // The upgrade comes first, so that the other faults test the current version.
         round.sort(Comparator.comparing(nemesis -> !nemesis.needsPreviousVersion()));
@@ -74,7 +79,7 @@ public final class Schedule {
             Nemesis nemesis = round.remove(0);
             // With its own generator, an episode's choices cannot change later episodes.
             Episode episode =
-                    new Episode(cluster, recovery.awaitLeader(), random.nextLong(), first, ticker);
+                    new Episode(cluster, recovery.awaitLeader(), random.nextLong(), first, ticker, recovery);
             first = false;
             listener.started(nemesis.name());
             try {

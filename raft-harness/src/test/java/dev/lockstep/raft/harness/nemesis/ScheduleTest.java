@@ -16,6 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ScheduleTest {
+private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
     /** Returns the episodes' names, after checking that each was healed. */
     private static List<String> run(FakeCluster cluster, String selection, long seed, int minutes)
             throws Exception {
@@ -36,7 +38,7 @@ class ScheduleTest {
                         names.add(nemesis);
                     }
                 };
-        new Schedule(nemeses, seed, cluster).run(cluster, Duration.ofMinutes(minutes), listener);
+        new Schedule(nemeses, seed, TIMEOUT, cluster).run(cluster, Duration.ofMinutes(minutes), listener);
         assertThat(cluster.faulty()).isEmpty();
         assertThat(cluster.previous).isEmpty();
         return names;
@@ -138,7 +140,7 @@ class ScheduleTest {
 
     private static FakeCluster inject(String name, int size) throws Exception {
         FakeCluster cluster = new FakeCluster(size);
-        Nemeses.parse(name).get(0).inject(new Episode(cluster, "n1", 1, true, cluster));
+        Nemeses.parse(name).get(0).inject(new Episode(cluster, "n1", 1, true, cluster, new Recovery(cluster, cluster, TIMEOUT)));
         return cluster;
     }
 }
