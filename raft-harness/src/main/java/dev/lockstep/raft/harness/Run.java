@@ -167,7 +167,8 @@ final class Run {
             throws IOException, InterruptedException {
         try (RunMonitor monitor =
                 new RunMonitor(cluster, clients, findings.report(), plan.progress(), originNanos)) {
-            new Schedule(nemeses, plan.seed(), plan.patience()).run(cluster, plan.duration(), monitor);
+            new Schedule(nemeses, plan.seed(), plan.patience())
+                    .run(cluster, plan.duration(), monitor);
             monitor.checkAlive();
         }
         // Readiness shows only that reads work.

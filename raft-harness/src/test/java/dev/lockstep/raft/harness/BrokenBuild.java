@@ -56,31 +56,59 @@ enum BrokenBuild {
         Stream.of(CLASS_PATH.split(File.pathSeparator)).map(Path::of).forEach(classPath::add);
         long start = System.nanoTime();
         for (long seed = 1; ; seed++) {
-            RunResult result = Harness.builder(new KvApplication(classPath, List.of()), KvClient::new)
-                    .nemeses(Nemeses.parse(nemesis)).duration(Duration.ofSeconds(secondsPerSeed))
-                    .patience(PATIENCE).seed(seed).progress(progress).build().run();
-            List<String> violated = result.checks().stream().filter(BrokenBuild::isViolation).map(RunResult.Check::name).toList();
+            RunResult result =
+                    Harness.builder(new KvApplication(classPath, List.of()), KvClient::new)
+                            .nemeses(Nemeses.parse(nemesis))
+                            .duration(Duration.ofSeconds(secondsPerSeed))
+                            .patience(PATIENCE)
+                            .seed(seed)
+                            .progress(progress)
+                            .build()
+                            .run();
+            List<String> violated =
+                    result.checks().stream()
+                            .filter(BrokenBuild::isViolation)
+                            .map(RunResult.Check::name)
+                            .toList();
             Duration elapsed = Duration.ofNanos(System.nanoTime() - start);
             boolean inTime = elapsed.compareTo(BUDGET) <= 0;
             if (!inTime || !violated.isEmpty()) {
-                return new Verdict(inTime, String.format(Locale.ROOT, "%s: %s after %d s; seed %d has violations in %s",
-                        title, inTime ? "caught" : "out of time", elapsed.toSeconds(), seed, violated));
+                return new Verdict(
+                        inTime,
+                        String.format(
+                                Locale.ROOT,
+                                "%s: %s after %d s; seed %d has violations in %s",
+                                title,
+                                inTime ? "caught" : "out of time",
+                                elapsed.toSeconds(),
+                                seed,
+                                violated));
             }
         }
     }
 
     private static boolean isViolation(RunResult.Check check) {
-        return check.result() == Result.FAILED && Workloads.all().stream().anyMatch(workload -> workload.name().equals(check.name()));
+        return check.result() == Result.FAILED
+                && Workloads.all().stream()
+                        .anyMatch(workload -> workload.name().equals(check.name()));
     }
 
     private Path compile() throws IOException, InterruptedException {
         Path testkit = ROOT.resolve("raft-testkit/target");
-        Process compiler = new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1", "-Dlockstep.root=" + ROOT,
-                "-cp", CLASS_PATH + File.pathSeparator + testkit.resolve("test-classes"),
-                "dev.lockstep.raft.testkit.mutants.Mutants", "--compile-only", mutant).redirectErrorStream(true).start();
-        String output = new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        Process compiler =
+                new ProcessBuilder(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-Dlockstep.root=" + ROOT,
+                                "-cp",
+                                CLASS_PATH + File.pathSeparator + testkit.resolve("test-classes"),
+                                "dev.lockstep.raft.testkit.mutants.Mutants",
+                                "--compile-only",
+                                mutant)
+                        .redirectErrorStream(true)
+                        .start();
+        String output =
+                new String(compiler.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         if (compiler.waitFor() != 0) {
             throw new IOException("mutant " + mutant + " did not compile:\n" + output);
         }

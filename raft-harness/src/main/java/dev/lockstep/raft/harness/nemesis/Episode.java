@@ -27,19 +27,25 @@ public final class Episode {
     private final Random random;
     private final boolean first;
     private final Ticker ticker;
-private final Recovery recovery;
+    private final Recovery recovery;
     private Duration duration;
     private final List<String> notes = new ArrayList<>();
     private final List<Action> repeated = new ArrayList<>();
     private final Deque<Action> healing = new ArrayDeque<>();
 
-    Episode(Cluster cluster, String leader, long seed, boolean first, Ticker ticker, Recovery recovery) {
+    Episode(
+            Cluster cluster,
+            String leader,
+            long seed,
+            boolean first,
+            Ticker ticker,
+            Recovery recovery) {
         this.first = first;
         this.cluster = cluster;
         this.leader = leader;
         this.random = new Random(seed);
         this.ticker = ticker;
-this.recovery = recovery;
+        this.recovery = recovery;
         this.duration = STEP.multipliedBy(random.nextInt(3, 7));
     }
 

@@ -17,12 +17,12 @@ final class Recovery {
 
     private final Cluster cluster;
     private final Ticker ticker;
-private final Duration timeout;
+    private final Duration timeout;
 
     Recovery(Cluster cluster, Ticker ticker, Duration timeout) {
         this.cluster = cluster;
         this.ticker = ticker;
-this.timeout = timeout;
+        this.timeout = timeout;
     }
 
     String leader() throws IOException {

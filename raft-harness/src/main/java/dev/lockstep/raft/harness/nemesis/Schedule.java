@@ -32,13 +32,14 @@ public final class Schedule {
 
     private final List<Nemesis> nemeses;
     private final long seed;
-private final Duration recoveryTimeout;
+    private final Duration recoveryTimeout;
     private final Ticker ticker;
 
-    /** Creates a schedule. Without nemeses, it only waits.
- *
- * @param recoveryTimeout how long each step of a recovery may take, such as the start of a node
- */
+    /**
+     * Creates a schedule. Without nemeses, it only waits.
+     *
+     * @param recoveryTimeout how long each step of a recovery may take, such as the start of a node
+     */
     public Schedule(List<Nemesis> nemeses, long seed, Duration recoveryTimeout) {
         this(nemeses, seed, recoveryTimeout, Ticker.SYSTEM);
     }
@@ -46,7 +47,7 @@ private final Duration recoveryTimeout;
     Schedule(List<Nemesis> nemeses, long seed, Duration recoveryTimeout, Ticker ticker) {
         this.nemeses = List.copyOf(nemeses);
         this.seed = seed;
-this.recoveryTimeout = recoveryTimeout;
+        this.recoveryTimeout = recoveryTimeout;
         this.ticker = ticker;
     }
 
@@ -79,7 +80,13 @@ this.recoveryTimeout = recoveryTimeout;
             Nemesis nemesis = round.remove(0);
             // With its own generator, an episode's choices cannot change later episodes.
             Episode episode =
-                    new Episode(cluster, recovery.awaitLeader(), random.nextLong(), first, ticker, recovery);
+                    new Episode(
+                            cluster,
+                            recovery.awaitLeader(),
+                            random.nextLong(),
+                            first,
+                            ticker,
+                            recovery);
             first = false;
             listener.started(nemesis.name());
             try {

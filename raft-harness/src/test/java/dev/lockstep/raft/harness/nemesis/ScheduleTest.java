@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ScheduleTest {
-private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     /** Returns the episodes' names, after checking that each was healed. */
     private static List<String> run(FakeCluster cluster, String selection, long seed, int minutes)
@@ -38,7 +38,8 @@ private static final Duration TIMEOUT = Duration.ofMinutes(2);
                         names.add(nemesis);
                     }
                 };
-        new Schedule(nemeses, seed, TIMEOUT, cluster).run(cluster, Duration.ofMinutes(minutes), listener);
+        new Schedule(nemeses, seed, TIMEOUT, cluster)
+                .run(cluster, Duration.ofMinutes(minutes), listener);
         assertThat(cluster.faulty()).isEmpty();
         assertThat(cluster.previous).isEmpty();
         return names;
@@ -140,7 +141,16 @@ private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     private static FakeCluster inject(String name, int size) throws Exception {
         FakeCluster cluster = new FakeCluster(size);
-        Nemeses.parse(name).get(0).inject(new Episode(cluster, "n1", 1, true, cluster, new Recovery(cluster, cluster, TIMEOUT)));
+        Nemeses.parse(name)
+                .get(0)
+                .inject(
+                        new Episode(
+                                cluster,
+                                "n1",
+                                1,
+                                true,
+                                cluster,
+                                new Recovery(cluster, cluster, TIMEOUT)));
         return cluster;
     }
 }
