@@ -34,5 +34,10 @@
             <artifactId>raft-testkit</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-harness</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 </project>

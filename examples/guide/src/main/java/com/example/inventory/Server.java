@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
@@ -34,6 +35,7 @@ public final class Server {
         group.awaitReady().join();
 
         http.createContext("/", exchange -> handle(exchange, group));
+        http.createContext("/raft/leader", exchange -> leader(exchange, group.status()));
         http.setExecutor(Executors.newFixedThreadPool(16));
         http.start();
         System.out.println(config.node() + " is ready on port " + port);
@@ -56,6 +58,12 @@ public final class Server {
             int status = e.getCause() instanceof NotDone ? 503 : 504;
             respond(exchange, status, String.valueOf(e.getCause()));
         }
+    }
+
+    /** Responds with the term, and with status 200 only on the leader. */
+    private static void leader(HttpExchange exchange, GroupStatus status) throws IOException {
+        boolean isLeader = status.node().equals(status.leader());
+        respond(exchange, isLeader ? 200 : 503, Long.toString(status.term()));
     }
 
     private static void respond(HttpExchange exchange, int status, String text) throws IOException {
