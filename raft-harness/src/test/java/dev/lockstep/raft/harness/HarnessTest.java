@@ -2,6 +2,7 @@ package dev.lockstep.raft.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import dev.lockstep.raft.harness.history.Response;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
@@ -26,7 +27,9 @@ class HarnessTest {
         List<String> lines = new CopyOnWriteArrayList<>();
         RunResult result = run(harness(backend).progress(lines::add));
         result.assertPassed();
-        assertThat(result.checks()).extracting(RunResult.Check::name).containsExactly("recovery", "replicas", "exits", "counter", "progress");
+        assertThat(result.checks())
+                .extracting(RunResult.Check::name)
+                .containsExactly("recovery", "replicas", "exits", "counter", "progress");
         assertThat(lines).last().asString().startsWith("PASSED: ");
 
         RunResult offline = Harness.check(directory.resolve(Harness.HISTORY_FILE), Workloads.all());
@@ -44,18 +47,21 @@ class HarnessTest {
     void clusterThatRefusesWritesFails() throws Exception {
         Client readOnly = request -> request.isRead() ? Response.ok("0") : Response.failed("no");
         assertThat(run(harness(readOnly).patience(Duration.ZERO)).summary())
-            .contains("no write succeeded in counter").endsWith("FAILED: recovery, progress");
+                .contains("no write succeeded in counter")
+                .endsWith("FAILED: recovery, counter (undecided), progress");
     }
 
     @Test
     void tooFewOperationsFail() throws Exception {
-        assertThat(run(harness(backend).minOperations(1_000_000)).summary()).endsWith("FAILED: progress");
+        assertThat(run(harness(backend).minOperations(1_000_000)).summary())
+                .endsWith("FAILED: progress");
     }
 
     @Test
     void differingReplicasFail() throws Exception {
         backend.digest = node -> node.equals("n2") ? "other" : "same";
-        assertThat(run(harness(backend).patience(Duration.ZERO)).summary()).contains("replicas  failed", "n1: same", "n2: other");
+        assertThat(run(harness(backend).patience(Duration.ZERO)).summary())
+                .contains("replicas  failed", "n1: same", "n2: other");
     }
 
     @Test
@@ -73,28 +79,36 @@ class HarnessTest {
 
     @Test
     void historyIsCheckedAfterALateError() throws Exception {
-        backend.digest = node -> { throw new IllegalStateException("broken digest"); };
-        assertThat(run(harness(backend)).summary()).contains("broken digest", "linearizable").endsWith("FAILED: harness (undecided)");
+        backend.digest =
+                node -> {
+                    throw new IllegalStateException("broken digest");
+                };
+        assertThat(run(harness(backend)).summary())
+                .contains("broken digest", "linearizable")
+                .endsWith("FAILED: harness (undecided)");
     }
 
     @Test
     @Tag("slow")
     void finalChecksRunAfterANemesisFails() throws Exception {
         assertThat(run(harness(backend).nemeses(Nemeses.parse("kill-one"))).summary())
-            .contains("cannot kill", "linearizable", "replicas  passed").endsWith("FAILED: harness (undecided)");
+                .contains("cannot kill", "linearizable", "replicas  passed")
+                .endsWith("FAILED: harness (undecided)");
     }
 
     @Test
     void interruptedRunStopsTheNodesAndLeavesAReport() {
         Thread runner = Thread.currentThread();
         AtomicBoolean first = new AtomicBoolean(true);
-        Client interrupting = request -> {
-            if (first.getAndSet(false)) {
-                runner.interrupt();
-            }
-            return backend.invoke(request);
-        };
-        assertThatThrownBy(() -> run(harness(interrupting).duration(Duration.ofMinutes(1)))).isInstanceOf(InterruptedException.class);
+        Client interrupting =
+                request -> {
+                    if (first.getAndSet(false)) {
+                        runner.interrupt();
+                    }
+                    return backend.invoke(request);
+                };
+        assertThatThrownBy(() -> run(harness(interrupting).duration(Duration.ofMinutes(1))))
+                .isInstanceOf(InterruptedException.class);
         assertThat(backend.closed).isTrue();
         assertThat(directory.resolve(Harness.REPORT_FILE)).content().contains("was interrupted");
     }
@@ -102,7 +116,8 @@ class HarnessTest {
     @Test
     void unsupportedNemesisIsRefusedUnlessOptional() throws Exception {
         List<Nemesis> pause = Nemeses.parse("pause");
-        assertThatThrownBy(() -> run(harness(backend).nemeses(pause))).hasMessage("nemesis pause cannot run here: not in memory");
+        assertThatThrownBy(() -> run(harness(backend).nemeses(pause)))
+                .hasMessage("nemesis pause cannot run here: not in memory");
         assertThat(backend.closed).isTrue();
 
         run(harness(backend).nemesesIfSupported(pause)).assertPassed();
@@ -117,8 +132,13 @@ class HarnessTest {
     }
 
     private Harness.Builder harness(Client client) {
-        return Harness.builder(backend, (node, timeout) -> client).backend(backend).workloads(List.of(Workloads.counter()))
-            .nemeses(List.of()).duration(Duration.ofMillis(1)).seed(1).directory(directory);
+        return Harness.builder(backend, (node, timeout) -> client)
+                .backend(backend)
+                .workloads(List.of(Workloads.counter()))
+                .nemeses(List.of())
+                .duration(Duration.ofMillis(1))
+                .seed(1)
+                .directory(directory);
     }
 
     private RunResult run(Harness.Builder harness) throws Exception {

@@ -35,21 +35,29 @@ final class MemoryBackend implements Backend, Application, Client {
 
     @Override
     public Cluster create(Application application, List<String> nodes, Path directory) {
-        InvocationHandler handler = (cluster, method, args) -> switch (method.getName()) {
-            case "application" -> application;
-            case "nodes" -> nodes;
-            case "clientAddress" -> InetSocketAddress.createUnresolved((String) args[0], 0);
-            case "isRunning" -> true;
-            case "unexpectedExits" -> exits;
-            case "unsupported" -> Optional.of("not in memory");
-            case "kill" -> throw new IOException("cannot kill");
-            case "close" -> {
-                closed = true;
-                yield null;
-            }
-            default -> method.isDefault() ? InvocationHandler.invokeDefault(cluster, method, args) : null;
-        };
-        return (Cluster) Proxy.newProxyInstance(Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, handler);
+        InvocationHandler handler =
+                (cluster, method, args) ->
+                        switch (method.getName()) {
+                            case "application" -> application;
+                            case "nodes" -> nodes;
+                            case "clientAddress" ->
+                                    InetSocketAddress.createUnresolved((String) args[0], 0);
+                            case "isRunning" -> true;
+                            case "unexpectedExits" -> exits;
+                            case "unsupported" -> Optional.of("not in memory");
+                            case "kill" -> throw new IOException("cannot kill");
+                            case "close" -> {
+                                closed = true;
+                                yield null;
+                            }
+                            default ->
+                                    method.isDefault()
+                                            ? InvocationHandler.invokeDefault(cluster, method, args)
+                                            : null;
+                        };
+        return (Cluster)
+                Proxy.newProxyInstance(
+                        Cluster.class.getClassLoader(), new Class<?>[] {Cluster.class}, handler);
     }
 
     @Override

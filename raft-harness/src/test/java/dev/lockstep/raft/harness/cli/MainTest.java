@@ -1,6 +1,7 @@
 package dev.lockstep.raft.harness.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.lockstep.raft.harness.Harness;
 import dev.lockstep.raft.harness.history.Call;
 import dev.lockstep.raft.harness.history.HistoryWriter;
@@ -45,11 +46,13 @@ class MainTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 0, PASSED: 1 ", "7, 1, FAILED: counter"})
+    @CsvSource({"5, 0, PASSED: 2 successful", "7, 1, FAILED: counter"})
     void offlineCheckEndsWithTheVerdict(String value, int status, String verdict) throws Exception {
         try (HistoryWriter history = new HistoryWriter(directory.resolve(Harness.HISTORY_FILE))) {
+            Request increment = Request.of("counter", "c", "increment", "5");
+            history.write(new Call(0, "n1", increment, Response.ok("5"), 1, 2, false));
             Request read = Request.of("counter", "c", Request.READ);
-            history.write(new Call(0, "n1", read, Response.ok(value), 1, 2, false));
+            history.write(new Call(0, "n1", read, Response.ok(value), 3, 4, true));
         }
         Path report = directory.resolve("again.html");
         assertThat(run("check", directory.toString(), "--report=" + report)).isEqualTo(status);
