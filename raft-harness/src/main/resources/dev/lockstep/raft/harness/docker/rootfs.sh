@@ -43,7 +43,7 @@ case ${1:-} in
         strip=--strip-debug
         type -P objcopy >/dev/null || strip=--strip-java-debug-attributes
         jlink -J-XX:TieredStopAtLevel=1 "$strip" --no-man-pages --no-header-files --output "$root/opt/jre" \
-            --add-modules java.logging,java.naming,java.xml,jdk.crypto.ec,jdk.management,jdk.naming.dns,jdk.unsupported >&2
+            --add-modules java.logging,java.naming,java.xml,jdk.crypto.ec,jdk.jfr,jdk.management,jdk.naming.dns,jdk.unsupported >&2
         "$root/opt/jre/bin/java" -Xshare:dump >&2
         add_libraries_of "$root"/opt/jre/{bin/java,lib/*.so,lib/server/*.so}
         # Netty's native transports link to these parts of glibc, which the JVM may not.
