@@ -1,6 +1,5 @@
 package dev.lockstep.raft.harness.cluster;
 
-
 /** A fault that depends on the backend, the machine or the application. */
 public enum Capability {
     /** {@link Cluster#pause}. */

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.harness.cluster;
 
-
 /** A build of the application. */
 public enum Version {
     /** The build that a rolling upgrade starts from. */

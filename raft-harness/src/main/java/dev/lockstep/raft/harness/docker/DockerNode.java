@@ -68,9 +68,8 @@ final class DockerNode implements Closeable {
         launch.withNetworkMode("container:" + sidecar.id())
                 .withHostConfig(
                         host ->
-                                host.withInit(
-                                                true) // the tracer could not suspend a node that is
-                                                      // process 1
+                                host.withInit(true) // the tracer could not suspend a node that is
+                                        // process 1
                                         .withBinds(new Bind(volume, new Volume(dataDirectory)))
                                         .withVolumesFrom(
                                                 new VolumesFrom(sidecar.id(), AccessMode.ro)));

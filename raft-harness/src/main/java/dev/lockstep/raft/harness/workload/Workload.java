@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defines a data type: the writes that clients make, and how a correct service answers them. An
- * object's state is a string, and the function {@value Request#READ} returns it. Implementations are
- * stateless.
+ * object's state is a string, and the function {@value Request#READ} returns it. Implementations
+ * are stateless.
  */
 public interface Workload {
     /** The most writes that one key receives before clients move to a new key. */

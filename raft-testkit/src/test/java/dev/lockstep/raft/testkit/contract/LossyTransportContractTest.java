@@ -5,10 +5,12 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 
 /**
  * The contract permits a transport that loses messages, sends without a flush and shares no loop.
  */
+@Tag("long")
 class LossyTransportContractTest extends PlaintextContractTest {
     @Override
     protected Transport transport(ClusterId cluster, NodeId node) {
