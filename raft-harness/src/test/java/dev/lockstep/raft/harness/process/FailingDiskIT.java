@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The leader's disk fails or hangs, as far as the system calls of a real process tell. */
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @SuppressWarnings("try") // what is injected lasts as long as the block
-@Tag("slow")
+@Tag("long")
 class FailingDiskIT {
     private static final long WRITES = 50;
 
