@@ -1,14 +1,10 @@
 package dev.lockstep.raft.testkit.logging;
 
 import dev.lockstep.raft.runtime.logging.Loggers;
-import org.jspecify.annotations.Nullable;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import org.slf4j.Logger;
-import org.slf4j.Marker;
-import org.slf4j.event.Level;
-import org.slf4j.helpers.AbstractLogger;
-import org.slf4j.helpers.LegacyAbstractLogger;
-import org.slf4j.spi.CallerBoundaryAware;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Lowers Lockstep's log messages to TRACE on threads that run a simulation, where warnings about
@@ -30,68 +26,28 @@ public final class QuietLogging implements Loggers.Decorator {
 
     @Override
     public Logger decorate(Logger logger) {
-        return new QuietLogger(logger);
+        // A proxy, because SLF4J 1.7 and 2 share no base class for loggers.
+        return (Logger)
+                Proxy.newProxyInstance(
+                        Logger.class.getClassLoader(),
+                        new Class<?>[] {Logger.class},
+                        (proxy, method, arguments) -> {
+                            try {
+                                return (isQuiet() ? atTrace(method) : method)
+                                        .invoke(logger, arguments);
+                            } catch (InvocationTargetException e) {
+                                throw e.getTargetException();
+                            }
+                        });
     }
 
-    private static final class QuietLogger extends LegacyAbstractLogger {
-        private static final long serialVersionUID = 1;
-
-        private final transient Logger target;
-
-        QuietLogger(Logger target) {
-            this.target = target;
-            this.name = target.getName();
-        }
-
-        private static Level effective(Level level) {
-            return isQuiet() ? Level.TRACE : level;
-        }
-
-        @Override
-        public boolean isTraceEnabled() {
-            return target.isEnabledForLevel(effective(Level.TRACE));
-        }
-
-        @Override
-        public boolean isDebugEnabled() {
-            return target.isEnabledForLevel(effective(Level.DEBUG));
-        }
-
-        @Override
-        public boolean isInfoEnabled() {
-            return target.isEnabledForLevel(effective(Level.INFO));
-        }
-
-        @Override
-        public boolean isWarnEnabled() {
-            return target.isEnabledForLevel(effective(Level.WARN));
-        }
-
-        @Override
-        public boolean isErrorEnabled() {
-            return target.isEnabledForLevel(effective(Level.ERROR));
-        }
-
-        @Override
-        protected String getFullyQualifiedCallerName() {
-            return AbstractLogger.class.getName();
-        }
-
-        @Override
-        protected void handleNormalizedLoggingCall(
-                Level level,
-                @Nullable Marker marker,
-                String pattern,
-                Object @Nullable [] arguments,
-                @Nullable Throwable cause) {
-            LoggingEventBuilder event = target.atLevel(effective(level)).setCause(cause);
-            if (event instanceof CallerBoundaryAware located) {
-                located.setCallerBoundary(getFullyQualifiedCallerName());
-            }
-            if (marker != null) {
-                event = event.addMarker(marker);
-            }
-            event.log(pattern, arguments == null ? new Object[0] : arguments);
-        }
+    private static Method atTrace(Method method) throws NoSuchMethodException {
+        return switch (method.getName()) {
+            case "debug", "info", "warn", "error" ->
+                    Logger.class.getMethod("trace", method.getParameterTypes());
+            case "isDebugEnabled", "isInfoEnabled", "isWarnEnabled", "isErrorEnabled" ->
+                    Logger.class.getMethod("isTraceEnabled", method.getParameterTypes());
+            default -> method;
+        };
     }
 }
