@@ -7,7 +7,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** Combines two or three of the faults that the cluster supports, chosen anew in each episode. */
+/** Combines two or three of the faults that the cluster supports, chosen at random per episode. */
 record RandomCombination(List<SingleFault> faults) implements Nemesis {
     @Override
     public String name() {

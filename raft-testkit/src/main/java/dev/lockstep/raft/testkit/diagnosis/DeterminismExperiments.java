@@ -27,7 +27,7 @@ final class DeterminismExperiments {
             return null;
         }
         return first.finding(
-                "instances share state: commands applied to one instance changed another. Keep the state in instance fields, and create it anew in the factory."
+                "instances share state: commands applied to one instance changed another. Keep the state in instance fields, and create new state in the factory."
                         + changedStatics(),
                 "before",
                 "after");
