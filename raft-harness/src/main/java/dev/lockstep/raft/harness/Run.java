@@ -8,6 +8,7 @@ import dev.lockstep.raft.harness.nemesis.Schedule;
 import dev.lockstep.raft.harness.workload.Client;
 import dev.lockstep.raft.harness.workload.Clients;
 import dev.lockstep.raft.harness.workload.Workload;
+import dev.lockstep.raft.testkit.report.Outage;
 import dev.lockstep.raft.testkit.report.RunReport.Result;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -171,6 +172,7 @@ final class Run {
                     .run(cluster, plan.duration(), monitor);
             monitor.checkAlive();
         }
+        describeNotRun(nemeses);
         // Readiness shows only that reads work.
         long writes = clients.acknowledgedWrites();
         Deadline deadline = new Deadline(plan.patience());
@@ -181,6 +183,16 @@ final class Run {
             }
         }
         findings.add(RECOVERY, Result.PASSED, "all nodes served again after every fault");
+    }
+
+    /** Names the nemeses that got no turn, because a pass says nothing about them. */
+    private void describeNotRun(List<Nemesis> nemeses) {
+        List<String> ran = findings.report().outages().stream().map(Outage::kind).toList();
+        List<String> missed =
+                nemeses.stream().map(Nemesis::name).filter(name -> !ran.contains(name)).toList();
+        if (!missed.isEmpty()) {
+            describe("Not run", String.join(", ", missed) + " (out of time; use a longer run)");
+        }
     }
 
     /** After a failure, reads from the nodes that still serve: they may reveal a lost write. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.harness.history.Response;
+import dev.lockstep.raft.harness.nemesis.Episode;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
 import dev.lockstep.raft.harness.workload.Client;
@@ -122,6 +123,22 @@ class HarnessTest {
 
         run(harness(backend).nemesesIfSupported(pause)).assertPassed();
         assertThat(directory.resolve(Harness.REPORT_FILE)).content().contains("Skipped pause");
+    }
+
+    @Test
+    @Tag("slow")
+    void nemesesThatGotNoTurnAreNamed() throws Exception {
+        record Harmless(String name, boolean needsPreviousVersion) implements Nemesis {
+            @Override
+            public void inject(Episode episode) {}
+        }
+        List<Nemesis> nemeses = List.of(new Harmless("first", true), new Harmless("second", false));
+        List<String> lines = new CopyOnWriteArrayList<>();
+        run(harness(backend).nemeses(nemeses).progress(lines::add)).assertPassed();
+        assertThat(lines).contains("Not run: second (out of time; use a longer run)");
+        assertThat(directory.resolve(Harness.REPORT_FILE))
+                .content()
+                .contains("second (out of time");
     }
 
     @Test
