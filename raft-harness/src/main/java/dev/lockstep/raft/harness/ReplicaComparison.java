@@ -11,6 +11,8 @@ import java.util.TreeMap;
 
 /** Checks that all replicas arrive at the same state after writes have stopped. */
 final class ReplicaComparison {
+    private static final String NO_DIGEST = "no state digest";
+
     private ReplicaComparison() {}
 
     static void addTo(Findings findings, Cluster cluster, Duration patience)
@@ -24,15 +26,15 @@ final class ReplicaComparison {
                 try {
                     Optional<String> digest =
                             cluster.application().stateDigest(cluster.clientAddress(node));
-                    if (digest.isEmpty()) {
-                        findings.report().detail("Replicas", "not compared: no state digest");
-                        return;
-                    }
-                    states.put(node, digest.get());
+                    states.put(node, digest.orElse(NO_DIGEST));
                 } catch (IOException e) {
                     allResponded = false;
                     states.put(node, "no response (" + e + ")");
                 }
+            }
+            if (states.values().stream().allMatch(NO_DIGEST::equals)) {
+                findings.report().detail("Replicas", "not compared: " + NO_DIGEST);
+                return;
             }
             if (allResponded && Set.copyOf(states.values()).size() == 1) {
                 findings.add("replicas", Result.PASSED, "all nodes have the same state");

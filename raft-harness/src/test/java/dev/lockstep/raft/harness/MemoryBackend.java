@@ -88,6 +88,6 @@ final class MemoryBackend implements Backend, Application, Client {
 
     @Override
     public Optional<String> stateDigest(InetSocketAddress node) {
-        return Optional.of(digest.apply(node.getHostString()));
+        return Optional.ofNullable(digest.apply(node.getHostString()));
     }
 }

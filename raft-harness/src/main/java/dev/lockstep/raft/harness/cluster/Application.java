@@ -19,7 +19,8 @@ public interface Application {
 
     /**
      * Returns the command that precedes the arguments for a local process, such as {@code java -jar
-     * app.jar}. The process's standard input stays open for as long as the harness runs.
+     * app.jar}. The process's standard input stays open for as long as the harness runs. A script
+     * should {@code exec} the server, which could otherwise outlive a harness that is killed.
      */
     List<String> launcher(Version version);
 

@@ -30,7 +30,7 @@ public interface Cluster extends Closeable {
 
     /**
      * Describes every exit so far that {@link #stop} or {@link #kill} did not cause, with the node
-     * and its exit status. Exits of a process that was given a disk fault are left out.
+     * and its exit status. Exits of a process that was given {@link #failFsync} are left out.
      */
     List<String> unexpectedExits();
 

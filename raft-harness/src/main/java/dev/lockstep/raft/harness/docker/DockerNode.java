@@ -108,7 +108,9 @@ final class DockerNode implements Closeable {
 
     void addDiskFault(DiskFault fault) throws IOException, InterruptedException {
         if (diskFaults.add(fault)) {
-            allowExit();
+            if (fault == DiskFault.FAILED_FSYNC) {
+                allowExit();
+            }
             replaceTracer();
         }
     }

@@ -139,7 +139,9 @@ final class LocalNode implements Closeable {
     void inject(SyscallFault fault) throws IOException, InterruptedException {
         if (isRunning() && faults.add(fault)) {
             detach(); // a process can have only one tracer
-            process().expectExit();
+            if (!fault.equals(SyscallFault.FULL_DISK)) {
+                process().expectExit();
+            }
             tracer = Tracer.attach(process(), faults, directory.resolve(name + ".strace"));
         }
     }

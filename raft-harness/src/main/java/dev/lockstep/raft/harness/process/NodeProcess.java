@@ -166,7 +166,8 @@ final class NodeProcess {
         }
     }
 
-    private List<ProcessHandle> tree() {
+    /** Returns the process followed by its descendants, or nothing if it has exited. */
+    List<ProcessHandle> tree() {
         return isAlive()
                 ? Stream.concat(Stream.of(process.toHandle()), process.descendants()).toList()
                 : List.of();

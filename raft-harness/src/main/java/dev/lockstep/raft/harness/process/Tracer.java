@@ -47,7 +47,10 @@ final class Tracer {
     static Tracer attach(NodeProcess traced, Collection<SyscallFault> faults, Path output)
             throws IOException, InterruptedException {
         List<String> command = command(faults);
+        // The server may be the child of a script. strace attaches in the order given.
+        traced.tree().stream().skip(1).forEach(child -> command.add("--attach=" + child.pid()));
         command.add("--attach=" + traced.pid());
+        String attached = " " + traced.pid() + " attached";
         Process strace =
                 new ProcessBuilder(command)
                         .redirectErrorStream(true)
@@ -56,8 +59,8 @@ final class Tracer {
         try {
             Poll.until(
                     "strace to attach",
-                    () -> !strace.isAlive() || Files.readString(output).contains(" attached"));
-            if (!Files.readString(output).contains(" attached") && traced.isAlive()) {
+                    () -> !strace.isAlive() || Files.readString(output).contains(attached));
+            if (!Files.readString(output).contains(attached) && traced.isAlive()) {
                 throw new IOException(Files.readString(output));
             }
             return new Tracer(strace, traced);
