@@ -33,9 +33,12 @@
         <module>raft-storage</module>
         <module>raft-storage-tools</module>
         <module>raft-transport-netty</module>
+        <module>raft-client</module>
         <module>raft-config</module>
         <module>raft-metrics-micrometer</module>
         <module>raft-testkit</module>
+        <module>raft-coordination</module>
+        <module>raft-spring-boot-starter</module>
         <module>examples</module>
         <module>raft-harness</module>
         <module>benchmarks</module>

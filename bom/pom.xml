@@ -45,6 +45,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-client</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-config</artifactId>
                 <version>${project.version}</version>
             </dependency>
@@ -56,6 +61,16 @@
             <dependency>
                 <groupId>dev.lockstep</groupId>
                 <artifactId>raft-testkit</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
+                <artifactId>raft-coordination</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
+                <artifactId>raft-spring-boot-starter</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>
