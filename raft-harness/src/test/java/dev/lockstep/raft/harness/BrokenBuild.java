@@ -21,12 +21,12 @@ import java.util.stream.Stream;
  * raft-harness/mutants}, and expects this module as the working directory.
  */
 enum BrokenBuild {
-    /** The isolated leader serves reads while its successor commits writes. */
-    READ("29b", "reads without a quorum check", "partition-leader", 1),
+    /** A paused leader resumes in isolation and serves reads before it steps down. */
+    READ("29", "reads without a quorum check", "partition-leader+pause", 30),
     /** The isolated leader acknowledges writes that its successor lacks. */
     COMMIT("9d", "commit without a majority", "partition-leader", 1),
     /** The node that was killed first campaigns first, and wins without the latest writes. */
-    VOTE("4", "a vote without the log check", "kill-all", 1);
+    VOTE("4", "a vote without the log check", "stale-candidate", 45);
 
     private static final Duration BUDGET = Duration.ofMinutes(5);
 

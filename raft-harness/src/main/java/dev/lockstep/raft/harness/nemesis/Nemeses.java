@@ -13,6 +13,7 @@ public final class Nemeses {
                     SingleFault.of("kill-one", Layer.PROCESSES, NodeFaults::killOne),
                     SingleFault.of("kill-majority", Layer.PROCESSES, NodeFaults::killMajority),
                     SingleFault.of("kill-all", Layer.PROCESSES, NodeFaults::killAll),
+                    SingleFault.of("stale-candidate", Layer.PROCESSES, StaleCandidate::inject),
                     SingleFault.of("pause", Layer.PROCESSES, NodeFaults::pause)
                             .needing(Capability.PAUSE),
                     SingleFault.of("partition-halves", Layer.LINKS, LinkFaults::halves),

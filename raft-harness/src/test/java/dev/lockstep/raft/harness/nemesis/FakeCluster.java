@@ -11,6 +11,7 @@ import dev.lockstep.raft.harness.cluster.Version;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
@@ -31,6 +32,10 @@ final class FakeCluster implements Cluster, Application, Admin, Ticker {
     final Set<String> previous = new TreeSet<>();
     final Set<Capability> missing = EnumSet.noneOf(Capability.class);
     boolean restarts = true;
+    boolean elects = true;
+
+    /** The nodes that were down during each sleep. */
+    final List<Set<String>> downOverTime = new ArrayList<>();
 
     private final List<String> nodes;
     private final Set<String> paused = new TreeSet<>();
@@ -76,6 +81,7 @@ final class FakeCluster implements Cluster, Application, Admin, Ticker {
 
     @Override
     public void sleep(Duration duration) {
+        downOverTime.add(Set.copyOf(down));
         nowNanos += duration.toNanos();
     }
 
@@ -223,7 +229,7 @@ final class FakeCluster implements Cluster, Application, Admin, Ticker {
 
     @Override
     public OptionalLong leaderTerm(InetSocketAddress node) {
-        return isReady(node) ? OptionalLong.of(1) : OptionalLong.empty();
+        return elects && isReady(node) ? OptionalLong.of(1) : OptionalLong.empty();
     }
 
     @Override

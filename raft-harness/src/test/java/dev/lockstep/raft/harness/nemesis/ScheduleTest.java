@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -125,6 +126,26 @@ class ScheduleTest {
         assertThat(inject("kill-one", 5).down).hasSize(1);
         assertThat(inject("kill-majority", 5).down).hasSize(3);
         assertThat(inject("kill-all", 5).down).hasSize(5);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 5})
+    void staleNodesRunAloneAndThenWithOneVoter(int size) throws Exception {
+        FakeCluster cluster = new FakeCluster(size);
+        cluster.elects = false;
+        Episode episode =
+                new Episode(
+                        cluster, "n1", 1, true, cluster, new Recovery(cluster, cluster, TIMEOUT));
+        StaleCandidate.inject(episode);
+        episode.hold();
+        episode.heal();
+
+        List<Set<String>> down = cluster.downOverTime.stream().distinct().toList();
+        assertThat(down).hasSize(3);
+        assertThat(down.get(0)).hasSize(size / 2).doesNotContain("n1");
+        assertThat(down.get(1)).hasSize(size / 2 + 1).doesNotContainAnyElementsOf(down.get(0));
+        assertThat(down.get(2)).hasSize(size / 2).isSubsetOf(down.get(1));
+        assertThat(cluster.faulty()).isEmpty();
     }
 
     @Test
