@@ -1,14 +1,11 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.Configuration;
-import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.SessionCommand;
-import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Raft group, accessed through its replica on this host. All methods are thread-safe and return
- * without blocking.
+ * without blocking. Reads query this replica's state machine.
  *
  * <h2>Failures</h2>
  *
@@ -39,10 +36,7 @@ import org.jspecify.annotations.Nullable;
  * threads. Calling {@code join} or {@code get} on a thread that the future needs fails immediately,
  * with an {@link IllegalStateException} as the cause; the request itself may still take effect.
  */
-public interface RaftGroup extends AutoCloseable {
-    /** Returns the group's ID. */
-    GroupId id();
-
+public interface RaftGroup extends GroupClient, AutoCloseable {
     /**
      * Replicates a command and applies it to the state machine. A follower forwards the command to
      * the leader. If no leader is known, the command waits for one. Commands proposed in order on
@@ -55,6 +49,7 @@ public interface RaftGroup extends AutoCloseable {
      * @return a future that completes with the state machine's response once the command is durable
      *     on a majority and applied, or fails with {@link NotDone} or {@link OutcomeUnknown}
      */
+    @Override
     CompletableFuture<Payload> propose(Payload command);
 
     /**
@@ -66,61 +61,6 @@ public interface RaftGroup extends AutoCloseable {
     default <C, A> TypedGroup<C, A> typed(Codec<C> commands, Codec<A> responses) {
         return new TypedGroup<>(this, commands, responses);
     }
-
-    /**
-     * Opens a client session, in which retried commands are deduplicated.
-     *
-     * @return a future that completes with the session, or fails with {@link NotDone} ({@code
-     *     TOO_MANY_SESSIONS}) if the group already has {@code maxSessions}
-     */
-    CompletableFuture<RaftSession> openSession();
-
-    /**
-     * Replicates a session command whose sequence number is chosen by the caller. The session may
-     * have been opened on any host, so a client can retry through another host after a failure.
-     *
-     * <p>Attempts with the same session and sequence number are one command. The first to be
-     * applied takes effect, and the others receive its response.
-     *
-     * @param command the command with its session and sequence number
-     * @return a future that completes with the state machine's response to this attempt or an
-     *     earlier one. {@link NotDone} describes this call only: an earlier call may have taken
-     *     effect, even if the reason is {@code SESSION_EXPIRED}
-     */
-    CompletableFuture<Payload> proposeOnce(SessionCommand command);
-
-    /**
-     * Performs a linearizable read on this replica's state machine, without writing to the log. The
-     * response reflects every command acknowledged on any host before this call.
-     *
-     * @param query the query to pass to the state machine
-     * @return a future that completes with the response, or fails with {@link NotDone}
-     */
-    default CompletableFuture<Payload> read(Payload query) {
-        return read(query, ReadLevel.LINEARIZABLE);
-    }
-
-    /**
-     * Queries this replica's state machine at the given consistency level, without writing to the
-     * log.
-     *
-     * @param query the query to pass to the state machine
-     * @param level how fresh the response must be
-     * @return a future that completes with the response, or fails with {@link NotDone}
-     */
-    CompletableFuture<Payload> read(Payload query, ReadLevel level);
-
-    /**
-     * Replicates a command like {@link #propose}, and also returns its log index. Pass the index to
-     * {@link ReadLevel#sequential} to read your own write on any replica.
-     */
-    CompletableFuture<Stamped> proposeStamped(Payload command);
-
-    /**
-     * Reads like {@link #read(Payload, ReadLevel)}, and also returns the last log index that the
-     * response reflects.
-     */
-    CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level);
 
     /**
      * Returns this replica's status as of the last batch of events that it processed. This method
