@@ -59,6 +59,10 @@
         <netty.version>4.2.18.Final</netty.version>
         <protobuf.version>4.36.2</protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
+        <spring-boot-3.version>3.5.16</spring-boot-3.version>
+        <spring-boot-4.version>4.1.1</spring-boot-4.version>
+        <spring-integration.version>6.5.10</spring-integration.version>
+        <shedlock.version>6.9.2</shedlock.version>
         <picocli.version>4.7.7</picocli.version>
         <gson.version>2.13.2</gson.version>
         <testcontainers.version>2.0.5</testcontainers.version>

@@ -16,8 +16,6 @@
     <description>Builds each application in src/it against the installed artifacts and runs three nodes in it.</description>
 
     <properties>
-        <spring-boot-3.version>3.5.16</spring-boot-3.version>
-        <spring-boot-4.version>4.1.1</spring-boot-4.version>
         <grpc.version>1.85.1</grpc.version>
         <older-protobuf.version>4.28.2</older-protobuf.version>
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>
