@@ -38,6 +38,18 @@ public interface StateMachine {
     Payload apply(Command command);
 
     /**
+     * Applies a committed command that may publish events. Lockstep calls this method, so a wrapper
+     * around another state machine must forward it. The default calls {@link #apply(Command)}. To
+     * publish, implement {@link PublishingStateMachine}.
+     *
+     * @param events receives the command's events, which must be deterministic like the response
+     * @return the response for the proposer
+     */
+    default Payload apply(Command command, EventSink events) {
+        return apply(command);
+    }
+
+    /**
      * Returns a hash of the state for divergence detection, or an empty value (the default) if
      * there is none. Called on the apply thread every {@code compareStateEvery} entries. A replica
      * whose hash differs from a majority's halts.
