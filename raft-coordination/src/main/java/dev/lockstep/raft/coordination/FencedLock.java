@@ -1,0 +1,65 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.model.NotDone;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.locks.Lock;
+
+/**
+ * A fair, reentrant, distributed lock with fencing tokens. Thread-safe. Conditions are not
+ * supported.
+ *
+ * <p>A holder that is paused or cut off loses the lock. Pass {@link #token} to the protected
+ * resource, and have it reject tokens below the highest that it has seen. After a loss, {@link
+ * #unlock}, {@link #token} and reentrant acquisitions throw {@link LockLostException} until the
+ * thread has unlocked as often as it locked.
+ *
+ * <p>An acquisition that times out, is interrupted or fails never leaves the lock held.
+ * Acquisitions wait through outages, and throw {@link NotDone} if the client or its group is closed
+ * or refuses the request. Even a free lock takes a round trip, so {@code tryLock} waits for the
+ * group's first response for at least 1 s, or for up to 10 s if the timeout is zero or absent.
+ */
+public interface FencedLock extends Lock {
+    /**
+     * Returns the current thread's fencing token. Reentrant acquisitions keep the token.
+     *
+     * @throws IllegalMonitorStateException if the current thread does not hold the lock
+     */
+    long token();
+
+    /**
+     * Returns whether the current thread is certain to hold the lock. Does not contact the group.
+     */
+    boolean isHeldByCurrentThread();
+
+    /**
+     * Returns how many {@link #unlock} calls the current thread owes, even if it has lost the lock.
+     */
+    int getHoldCount();
+
+    /** Returns whether any client holds the lock, by a linearizable read. */
+    boolean isLocked();
+
+    /**
+     * Returns a future that completes if the current thread loses the lock before unlocking it.
+     *
+     * @throws IllegalMonitorStateException if the current thread has not locked it
+     */
+    CompletableFuture<Void> lost();
+
+    /**
+     * Acquires the lock without binding it to a thread, and so without reentrancy. Cancel the
+     * future to stop waiting.
+     */
+    CompletableFuture<Permit> acquireAsync();
+
+    /**
+     * Acquires like {@link #acquireAsync}, but yields an empty value after the timeout. Zero does
+     * not queue.
+     */
+    CompletableFuture<Optional<Permit>> tryAcquireAsync(Duration timeout);
+
+    /** Acquires like {@link #tryAcquireAsync}, and waits for the result. */
+    Optional<Permit> tryAcquire(Duration timeout) throws InterruptedException;
+}

@@ -1,0 +1,38 @@
+package dev.lockstep.raft.coordination;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * One acquisition of a lock, a leadership or semaphore permits. Any thread may use or release it.
+ */
+public interface Permit extends AutoCloseable {
+    /**
+     * Returns the fencing token, which is higher than that of every earlier acquisition in the
+     * group.
+     */
+    long token();
+
+    /**
+     * Returns whether this permit is certain to be held, by the local monotonic clock. Once false,
+     * it stays false.
+     */
+    boolean isHeld();
+
+    /**
+     * Returns a future that completes if the lease is lost, or the client closed, before this
+     * permit is released.
+     */
+    CompletableFuture<Void> lost();
+
+    /**
+     * Releases this permit. Further calls have no effect.
+     *
+     * @return a future that completes when the release is committed or the lease is lost; it never
+     *     fails
+     */
+    CompletableFuture<Void> releaseAsync();
+
+    /** Releases this permit like {@link #releaseAsync}, and waits for that. */
+    @Override
+    void close();
+}

@@ -1,0 +1,51 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.IOException;
+
+/** One part of the coordination state machine, selected by the first byte of a command or query. */
+public interface Structure {
+    /**
+     * Parses and validates a whole command without changing state. An {@link IOException}, an
+     * {@link IllegalArgumentException} or unread bytes reject the command.
+     */
+    Operation decode(DataInputStream in) throws IOException;
+
+    /** Evaluates a query. An exception fails only this read. */
+    Payload query(DataInputStream in) throws IOException;
+
+    /** Removes everything that is bound to a lease that was revoked or has expired. */
+    default void leaseEnded(long lease, Context context) {}
+
+    /** Captures the state for writing on another thread. */
+    SnapshotSource snapshot();
+
+    /** Replaces the state, reading exactly the bytes of a snapshot. */
+    void restore(DataInputStream in) throws IOException;
+
+    /** A valid command. */
+    @FunctionalInterface
+    interface Operation {
+        /** Changes the state and returns the response. An exception halts the replica. */
+        Payload apply(Context context);
+    }
+
+    /** The command being applied, and the state that all structures share. */
+    interface Context {
+        Command command();
+
+        EventSink events();
+
+        boolean leaseExists(long lease);
+
+        /** Returns a number above all earlier ones, even after a restore or a quorum recovery. */
+        long nextToken();
+
+        /** Calls {@link Structure#leaseEnded} on every structure. */
+        void endLease(long lease);
+    }
+}

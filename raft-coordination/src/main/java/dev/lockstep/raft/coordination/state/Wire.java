@@ -1,0 +1,117 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+
+/** The framing of commands and responses. See docs/internals/coordination-format.md. */
+public final class Wire {
+    public static final int LEASES = 1;
+    public static final int PERMITS = 2;
+    public static final int MAX_NAME_LENGTH = 200;
+
+    private Wire() {}
+
+    /** Writes the fields of a message. */
+    @FunctionalInterface
+    public interface Writer {
+        void write(DataOutputStream out) throws IOException;
+    }
+
+    /** Reads the fields of a message. */
+    @FunctionalInterface
+    public interface Reader<T> {
+        T read(DataInputStream in) throws IOException;
+    }
+
+    public static Payload encode(Writer writer) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(64);
+        try {
+            writer.write(new DataOutputStream(bytes));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return Payload.wrap(bytes.toByteArray());
+    }
+
+    /** Encodes a command or query for one operation of a structure. */
+    public static Payload request(int structure, int operation, Writer fields) {
+        return encode(
+                out -> {
+                    out.writeByte(structure);
+                    out.writeByte(operation);
+                    fields.write(out);
+                });
+    }
+
+    /** Decodes a whole payload, or throws {@link IllegalArgumentException}. */
+    public static <T> T decode(Payload payload, Reader<T> reader) {
+        DataInputStream in = new DataInputStream(new ByteArrayInputStream(payload.toByteArray()));
+        try {
+            T value = reader.read(in);
+            if (in.available() > 0) {
+                throw new IllegalArgumentException("the message has trailing bytes");
+            }
+            return value;
+        } catch (IOException e) {
+            throw new IllegalArgumentException("the message is truncated or malformed", e);
+        }
+    }
+
+    public static String checkName(String name) {
+        if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+            throw new IllegalArgumentException(
+                    "a name must have 1 to "
+                            + MAX_NAME_LENGTH
+                            + " characters, but has "
+                            + name.length());
+        }
+        return name;
+    }
+
+    public static void writeLongs(DataOutputStream out, Collection<Long> values)
+            throws IOException {
+        out.writeInt(values.size());
+        for (long value : values) {
+            out.writeLong(value);
+        }
+    }
+
+    /** Grows the list as it reads, so that a false count cannot exhaust the heap. */
+    public static List<Long> readLongs(DataInputStream in) throws IOException {
+        List<Long> values = new ArrayList<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            values.add(in.readLong());
+        }
+        return values;
+    }
+
+    static Payload accepted(Payload body) {
+        byte[] bytes = new byte[1 + body.size()];
+        body.asByteBuffer().get(bytes, 1, body.size());
+        return Payload.wrap(bytes);
+    }
+
+    static Payload rejected(String reason) {
+        return Payload.of("\1" + reason);
+    }
+
+    /** Returns the body of a command's response, or throws {@link NotDone} if it was rejected. */
+    public static Payload body(Payload response) {
+        if (response.size() == 0 || response.byteAt(0) != 0) {
+            throw new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "the group rejected the command; check that it is a coordination group of this version or later: "
+                            + response.from(Math.min(1, response.size())).asString());
+        }
+        return response.from(1);
+    }
+}
