@@ -32,6 +32,8 @@ public sealed interface Message
                 HostAnswer,
                 RequestLogTime,
                 LogTimeReply,
+                RequestAttributes,
+                AttributesReply,
                 StateReport,
                 StateVerdict {
     /** Returns the sender's term, or 0 for a message that is independent of terms. */

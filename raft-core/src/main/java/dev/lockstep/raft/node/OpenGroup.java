@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -87,6 +88,16 @@ final class OpenGroup implements RaftGroup {
                         handle.unfinishedBytes(),
                         view.uncommittedBytes(),
                         view.unappliedBytes()));
+    }
+
+    @Override
+    public void addListener(RaftListener listener) {
+        failStop.run(() -> handle.lifecycle().listeners().add(listener));
+    }
+
+    @Override
+    public void removeListener(RaftListener listener) {
+        handle.lifecycle().listeners().remove(listener);
     }
 
     @Override

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +68,26 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      * only reads a few fields, so it is cheap to poll.
      */
     GroupStatus status();
+
+    /**
+     * Adds a listener for this replica's events until the replica closes. Adding it again has no
+     * effect. Host events, such as {@code diskFull}, go only to the {@linkplain
+     * RaftHost.Builder#listener host's listener}.
+     *
+     * <p>If the replica already leads or has halted, the listener first receives {@link
+     * RaftListener#leadershipTaken} or {@link RaftListener#halted}. Like all events, these arrive
+     * on a core loop, which the listener must not block.
+     */
+    default void addListener(RaftListener listener) {
+        throw new UnsupportedOperationException(
+                getClass().getName() + " does not support listeners");
+    }
+
+    /**
+     * Removes a listener, if it was added. An event that is being delivered may still reach it.
+     * Removal does not call {@link RaftListener#leadershipLost}.
+     */
+    default void removeListener(RaftListener listener) {}
 
     /**
      * Returns this replica's estimate of the current log time: the timestamp that a command would

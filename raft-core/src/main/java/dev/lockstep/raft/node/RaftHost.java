@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.GroupOptions;
+import dev.lockstep.raft.runtime.HostAttributes;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.loop.Threads;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -67,6 +68,30 @@ public final class RaftHost implements AutoCloseable {
     /** Returns this host's identity in the current boot. */
     public HostIdentity identity() {
         return runtime.identity();
+    }
+
+    /**
+     * Sets an attribute of this host, such as an address or a version, and sends it to all other
+     * hosts in the background. Attributes are not persisted.
+     *
+     * @param key the attribute's name; {@code client} is reserved for the client server's address
+     * @param value the value, or an empty string to remove the attribute
+     * @throws IllegalArgumentException if the key is empty, or the host would exceed 32 attributes
+     *     or 2,048 bytes of UTF-8 keys and values
+     */
+    public void advertise(String key, String value) {
+        runtime.failStop().run(() -> runtime.attributes().advertise(key, value));
+    }
+
+    /**
+     * Returns the attributes that a host, which may be this one, has {@linkplain #advertise
+     * advertised}. Does not block. An unreachable host keeps its last known attributes. They are
+     * discarded and fetched again when it reconnects, because it may have restarted.
+     *
+     * @return an immutable map, which is empty if no attributes are known
+     */
+    public Map<String, String> attributes(NodeId node) {
+        return runtime.attributes().of(node);
     }
 
     /** Returns the groups that are open or opening on this host, in no particular order. */
@@ -330,6 +355,7 @@ public final class RaftHost implements AutoCloseable {
         private final Map<GroupId, RaftOptions> groupOptions = new TreeMap<>();
         private Function<String, @Nullable RaftOptions> optionsLookup = group -> null;
         private RaftListener listener = new RaftListener() {};
+        private HostAttributes attributes = HostAttributes.NONE;
         private RaftMetrics metrics = RaftMetrics.NONE;
         private Clock clock = Clock.SYSTEM;
         private @Nullable Workers workers;
@@ -445,6 +471,12 @@ public final class RaftHost implements AutoCloseable {
          */
         public Builder groupOptions(Function<String, @Nullable RaftOptions> lookup) {
             optionsLookup = Objects.requireNonNull(lookup, "lookup");
+            return this;
+        }
+
+        /** Sets an initial attribute, as {@link RaftHost#advertise} does. Default: none. */
+        public Builder advertise(String key, String value) {
+            attributes = attributes.with(key, value);
             return this;
         }
 
@@ -582,6 +614,7 @@ public final class RaftHost implements AutoCloseable {
                                         coreThreads,
                                         applyThreads,
                                         stallTimeout,
+                                        attributes,
                                         seed == null ? new SecureRandom().nextLong() : seed)));
             } catch (IOException | RuntimeException | Error e) { // Error: no thread available
                 try {

@@ -197,7 +197,10 @@ final class GroupOpener {
                 .post(
                         () -> {
                             handle.lifecycle().failedToOpen(fault);
-                            listener.halted(handle.group(), fault);
+                            handle.lifecycle()
+                                    .listeners()
+                                    .after(listener)
+                                    .halted(handle.group(), fault);
                         });
     }
 
@@ -232,7 +235,7 @@ final class GroupOpener {
                             state,
                             request.handle(),
                             options,
-                            listener);
+                            request.handle().lifecycle().listeners().after(listener));
             SnapshotMeta snapshot = recovered.snapshot();
             if (snapshot != null) {
                 replica.restore(snapshot);

@@ -79,6 +79,7 @@ public final class HostRuntime {
     private final ApplyLoops applyLoops;
     private final LoopPlacement placement;
     private final HostGroups groups;
+    private final AttributeExchange attributes;
     private final LoopWatch watch;
     private final HostInspector inspector;
     private final FailStop failStop = new FailStop();
@@ -112,6 +113,7 @@ public final class HostRuntime {
             int coreLoops,
             int applyLoops,
             Duration stallTimeout,
+            HostAttributes attributes,
             long seed) {}
 
     /**
@@ -148,7 +150,7 @@ public final class HostRuntime {
             listeners.add(recorder);
             spans = recorder::syncBegins;
         }
-        RaftListener listener = new GuardedListener(List.copyOf(listeners));
+        RaftListener listener = new GuardedListener(List.copyOf(listeners), new Object());
         options = parts.options().host();
         // Request IDs must differ between hosts and between restarts, even with the same seed.
         HostIdentity self = store.identity();
@@ -211,12 +213,17 @@ public final class HostRuntime {
                         placement,
                         new GroupOpener(
                                 store, writer, logLoop, readLoop, receiveLoop, clock, listener));
+        attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
         transport.start(
                 store.identity(),
                 parts.peers(),
                 new GuardedReceiver(
                         new TransportReceiver(
-                                hostLoops, hostLoops.first().failureDetector(), store, listener),
+                                hostLoops,
+                                hostLoops.first().failureDetector(),
+                                attributes,
+                                store,
+                                listener),
                         failStop));
         rollback.started(transport::close);
         EventLoop lent = transport.loop();
@@ -279,6 +286,10 @@ public final class HostRuntime {
             watch.add(CALLBACKS, loop, false);
         }
         return loop;
+    }
+
+    public AttributeExchange attributes() {
+        return attributes;
     }
 
     public HostGroups groups() {

@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -27,16 +29,19 @@ final class TransportReceiver implements Transport.Receiver {
 
     private final CoreLoops loops;
     private final HostFailureDetector failureDetector;
+    private final AttributeExchange attributes;
     private final LogStore store;
     private final RaftListener listener;
 
     TransportReceiver(
             CoreLoops loops,
             HostFailureDetector failureDetector,
+            AttributeExchange attributes,
             LogStore store,
             RaftListener listener) {
         this.loops = loops;
         this.failureDetector = failureDetector;
+        this.attributes = attributes;
         this.store = store;
         this.listener = listener;
     }
@@ -56,6 +61,10 @@ final class TransportReceiver implements Transport.Receiver {
         failureDetector.heard(envelope.from().node());
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {
             answerUnopened(envelope, probe);
+        } else if (envelope.message() instanceof RequestAttributes request) {
+            loops.first().post(() -> attributes.onRequest(envelope.from().node(), request));
+        } else if (envelope.message() instanceof AttributesReply reply) {
+            loops.first().post(() -> attributes.onReply(envelope.from().node(), reply));
         } else {
             loops.loopOf(envelope.group()).received(envelope);
         }
@@ -94,6 +103,7 @@ final class TransportReceiver implements Transport.Receiver {
     @Override
     public void connected(NodeId peer) {
         LOG.debug("Connected to {}", peer);
+        loops.first().post(() -> attributes.connected(peer));
         loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, true)));
     }
 
@@ -101,6 +111,7 @@ final class TransportReceiver implements Transport.Receiver {
     public void disconnected(NodeId peer) {
         LOG.debug("Disconnected from {}", peer);
         loops.first().post(() -> failureDetector.disconnected(peer));
+        loops.first().post(() -> attributes.disconnected(peer));
         loops.all().forEach(each -> each.post(() -> each.replicas().connection(peer, false)));
     }
 

@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 /**
  * Serializes calls to a list of listeners, and logs their exceptions instead of propagating them.
  */
-public record GuardedListener(List<RaftListener> listeners) implements RaftListener {
+public record GuardedListener(List<RaftListener> listeners, Object lock) implements RaftListener {
     private static final Logger LOG = Loggers.of(GuardedListener.class);
 
     @Override
@@ -102,8 +102,10 @@ public record GuardedListener(List<RaftListener> listeners) implements RaftListe
         notifyListeners(listener -> listener.loopStalled(loop, since, stack));
     }
 
-    private synchronized void guarded(Consumer<RaftListener> call) {
-        notifyListeners(call);
+    private void guarded(Consumer<RaftListener> call) {
+        synchronized (lock) {
+            notifyListeners(call);
+        }
     }
 
     private void notifyListeners(Consumer<RaftListener> call) {

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.monitor.GroupListeners;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.RaftListener;
@@ -35,6 +36,7 @@ public final class GroupLifecycle {
     private final long timeoutNanos;
     private final long transferTimeoutNanos;
     private final Runnable whenClosed;
+    private final GroupListeners listeners;
 
     /** Requests waiting for the replica to open; null afterwards. Confined to the core loop. */
     private @Nullable Set<Request> queued = new LinkedHashSet<>();
@@ -72,11 +74,16 @@ public final class GroupLifecycle {
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.transferTimeoutNanos = options.electionTimeout().multipliedBy(2).toNanos();
         this.whenClosed = whenClosed;
+        this.listeners = new GroupListeners(group, turn::post);
     }
 
     /** Returns the error for new requests, or null while they are accepted. */
     public @Nullable NotDone rejection() {
         return rejection;
+    }
+
+    public GroupListeners listeners() {
+        return listeners;
     }
 
     public boolean isClosing() {
@@ -193,7 +200,7 @@ public final class GroupLifecycle {
                         replica.publisher.updateLeadership(0);
                     }
                     if (!abortAnnounced) {
-                        listener.halted(group, fault);
+                        listeners.after(listener).halted(group, fault);
                         abortAnnounced = true;
                     }
                 };

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.contract;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
@@ -44,6 +46,7 @@ import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.spi.Lane;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** Messages whose fields differ from each other and exceed 32 bits, to expose encoding mistakes. */
 final class SampleMessages {
@@ -100,6 +103,8 @@ final class SampleMessages {
                                 new RequestSleep(TERM, POSITION, INDEX),
                                 new CountCopies(ID, INDEX),
                                 new RequestLogTime(ID),
+                                new RequestAttributes(ID, INDEX),
+                                new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
                                 new FoundingState(List.of(Samples.N1, Samples.N2), null, false)));
         all.addAll(withFlags(true));
         all.addAll(withFlags(false));

@@ -3,6 +3,7 @@ package dev.lockstep.raft.transport.netty;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
+import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.PreVoteReply;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.RequestPreVote;
@@ -51,6 +53,7 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 
@@ -152,6 +155,8 @@ public final class Samples {
             case 29 -> new CountCopies(number(random), index);
             case 30 -> new RequestLogTime(number(random));
             case 31 -> new LogTimeReply(number(random), number(random), random.nextBoolean());
+            case 32 -> new RequestAttributes(number(random), number(random));
+            case 33 -> new AttributesReply(number(random), Map.of("a", "é" + index, "b", "x"));
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

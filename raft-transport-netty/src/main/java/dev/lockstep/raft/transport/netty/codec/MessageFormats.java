@@ -27,6 +27,7 @@ public final class MessageFormats {
         CatchUpFormats.addTo(this);
         MembershipFormats.addTo(this);
         QuiescenceFormats.addTo(this);
+        AttributeFormats.addTo(this);
         StateFormats.addTo(this);
     }
 

@@ -1,0 +1,153 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.RequestAttributes;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.spi.HostIdentity;
+import java.time.Duration;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/**
+ * Exchanges attributes with every connected host.
+ *
+ * <p>Attributes are pulled, and only the reply to the latest request counts. A delayed message
+ * therefore cannot restore an older value or one from an earlier boot. A host announces a change by
+ * sending a request itself: the new version in it makes the peer ask back. Requests are retried
+ * until they are answered or the connection ends.
+ *
+ * <p>The public methods are thread-safe. The others are confined to the first core loop.
+ */
+public final class AttributeExchange {
+    private static final long NO_GROUP = 0;
+    private static final long NONE = 0;
+    private static final long FIRST_RETRY_NANOS = Duration.ofMillis(100).toNanos();
+
+    /** A host of an older version never replies, and cannot be told from a lossy link. */
+    private static final long MAX_RETRY_NANOS = Duration.ofMinutes(1).toNanos();
+
+    /** Beyond this number, each new peer evicts a disconnected one. */
+    private static final int MAX_PEERS = 1024;
+
+    private final CoreLoop host;
+    private final ReplicaId self;
+    private final SplittableRandom ids;
+    private final Map<NodeId, Peer> peers = new ConcurrentSkipListMap<>();
+    private volatile HostAttributes own;
+    private long version;
+
+    private static final class Peer {
+        final NodeId node;
+        volatile Map<String, String> attributes = Map.of();
+        boolean connected;
+        long announcedVersion = NONE;
+        long pendingRequest = NONE;
+
+        Peer(NodeId node) {
+            this.node = node;
+        }
+    }
+
+    AttributeExchange(CoreLoop host, HostIdentity identity, HostAttributes initial) {
+        this.host = host;
+        this.self = new ReplicaId(identity.node(), identity.incarnation());
+        this.ids = new SplittableRandom(identity.bootNonce() ^ identity.incarnation().hashCode());
+        this.own = initial;
+        this.version = initial.values().isEmpty() ? NONE : nextId();
+    }
+
+    /** Sets one of this host's attributes, or removes it if the value is empty. */
+    public void advertise(String key, String value) {
+        if (update(key, value)) {
+            host.post(this::announce);
+        }
+    }
+
+    private synchronized boolean update(String key, String value) {
+        HostAttributes before = own;
+        own = before.with(key, value);
+        return !own.values().equals(before.values());
+    }
+
+    /** Returns the known attributes of a host, which may be this one. */
+    public Map<String, String> of(NodeId node) {
+        if (node.equals(self.node())) {
+            return own.values();
+        }
+        Peer peer = peers.get(node);
+        return peer == null ? Map.of() : peer.attributes;
+    }
+
+    private void announce() {
+        version = nextId();
+        peers.values().forEach(this::request);
+    }
+
+    void connected(NodeId node) {
+        Peer peer = peer(node);
+        peer.connected = true;
+        peer.attributes = Map.of(); // it may have restarted, on a version that never replies
+        if (version != NONE || peer.announcedVersion != NONE) {
+            request(peer);
+        }
+    }
+
+    void disconnected(NodeId node) {
+        Peer peer = peer(node);
+        peer.connected = false;
+        peer.pendingRequest = NONE;
+    }
+
+    void onRequest(NodeId from, RequestAttributes request) {
+        host.send(from, self, NO_GROUP, new AttributesReply(request.id(), own.values()));
+        Peer peer = peer(from);
+        // A delayed request from before the peer's first announcement must not undo it.
+        if (request.version() != NONE && request.version() != peer.announcedVersion) {
+            peer.announcedVersion = request.version();
+            request(peer);
+        }
+    }
+
+    void onReply(NodeId from, AttributesReply reply) {
+        Peer peer = peer(from);
+        if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
+            peer.pendingRequest = NONE;
+            peer.attributes = reply.attributes();
+        }
+    }
+
+    private void request(Peer peer) {
+        if (peer.connected) {
+            peer.pendingRequest = nextId();
+            send(peer, peer.pendingRequest, FIRST_RETRY_NANOS);
+        }
+    }
+
+    private void send(Peer peer, long id, long retryNanos) {
+        if (peer.pendingRequest == id) {
+            host.send(peer.node, self, NO_GROUP, new RequestAttributes(id, version));
+            long nextNanos = Math.min(retryNanos + retryNanos / 4, MAX_RETRY_NANOS);
+            host.loop()
+                    .at(
+                            host.clock().nanoTime() + retryNanos,
+                            () -> host.post(() -> send(peer, id, nextNanos)));
+        }
+    }
+
+    private long nextId() {
+        return ids.nextLong() | 1; // never NONE
+    }
+
+    private Peer peer(NodeId node) {
+        if (!peers.containsKey(node) && peers.size() >= MAX_PEERS) {
+            peers.values().stream()
+                    .filter(peer -> !peer.connected)
+                    .findFirst()
+                    .ifPresent(peer -> peers.remove(peer.node));
+        }
+        return peers.computeIfAbsent(node, Peer::new);
+    }
+}
