@@ -664,6 +664,19 @@
             </properties>
         </profile>
         <profile>
+            <!-- The benchmarks that depend on other systems, with CI=true or -Ppeers. -->
+            <id>peers</id>
+            <activation>
+                <property>
+                    <name>env.CI</name>
+                    <value>true</value>
+                </property>
+            </activation>
+            <modules>
+                <module>benchmarks/peers</module>
+            </modules>
+        </profile>
+        <profile>
             <!-- Every test, with the most seeds and rounds. -->
             <id>long</id>
             <modules>

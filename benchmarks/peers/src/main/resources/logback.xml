@@ -1,0 +1,12 @@
+<configuration>
+    <!-- Standard output is the benchmarks' own. -->
+    <appender name="ERR" class="ch.qos.logback.core.ConsoleAppender">
+        <target>System.err</target>
+        <encoder>
+            <pattern>%d{HH:mm:ss.SSS} %level %logger{0} %msg%n</pattern>
+        </encoder>
+    </appender>
+    <root level="WARN">
+        <appender-ref ref="ERR"/>
+    </root>
+</configuration>
