@@ -1,13 +1,18 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.runtime.subscription.SubscriberThreads;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 
 /**
  * The calls with which an application uses a group's state machine. Code written against this
@@ -87,4 +92,62 @@ public interface GroupClient {
      * response reflects.
      */
     CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level);
+
+    /**
+     * Returns the next events that the state machine has published. Most applications use {@link
+     * #subscribe} instead. The call has no deadline: it waits for a matching event, or returns an
+     * empty page to report that the log has advanced. Cancel the future to stop waiting.
+     *
+     * @param topicPrefix selects the topics that start with it; empty for all
+     * @param afterIndex the previous page's {@code throughIndex}, the index of a stamped call, 0
+     *     for the start of the log, or {@link EventPage#NOW}
+     * @return a future that completes with a page, or fails with a {@link NotDone} such as {@code
+     *     EventsCompacted}
+     * @throws IllegalArgumentException if the index is negative and not {@code NOW}
+     */
+    default CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
+        return CompletableFuture.failedFuture(
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        getClass().getName()
+                                + " does not serve events; it must override nextEvents"));
+    }
+
+    /**
+     * Delivers the matching events after an index, in order and with no gap or duplicate. The
+     * subscriber runs on a shared pool of daemon threads, where it may block without delaying
+     * others. {@link Subscription#ended} reports failures.
+     *
+     * @param topicPrefix selects the topics that start with it; empty for all
+     * @param afterIndex a {@link Subscription#index}, the index of a stamped call, or 0 for the
+     *     start of the log
+     * @throws IllegalArgumentException if the index is negative
+     */
+    default Subscription subscribe(
+            String topicPrefix, long afterIndex, Consumer<EventBatch> subscriber) {
+        return subscribe(topicPrefix, afterIndex, SubscriberThreads.SHARED, subscriber);
+    }
+
+    /**
+     * Subscribes like {@link #subscribe(String, long, Consumer)}, on the given executor. If the
+     * executor runs tasks inline, the subscriber must not block. A rejected task ends the
+     * subscription.
+     */
+    default Subscription subscribe(
+            String topicPrefix,
+            long afterIndex,
+            Executor executor,
+            Consumer<EventBatch> subscriber) {
+        return PagedSubscription.start(this, topicPrefix, afterIndex, executor, subscriber);
+    }
+
+    /**
+     * Subscribes to future events. The subscriber sees no command that completed before this call,
+     * and every command proposed after the future completes. Needs a quorum, and fails like a
+     * linearizable read.
+     */
+    default CompletableFuture<Subscription> subscribeFromNow(
+            String topicPrefix, Consumer<EventBatch> subscriber) {
+        return PagedSubscription.startNow(this, topicPrefix, subscriber);
+    }
 }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -62,6 +63,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
         return failStop.call(() -> handle.readStamped(query, level));
+    }
+
+    @Override
+    public CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
+        return failStop.call(() -> handle.nextEvents(topicPrefix, afterIndex));
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
@@ -32,7 +33,12 @@ class FlippableMachine implements StateMachine {
 
     @Override
     public Payload apply(Command command) {
-        return machine.apply(command);
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
+        return machine.apply(command, events);
     }
 
     @Override

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -45,8 +46,13 @@ final class StoredMachine implements DurableStateMachine {
 
     @Override
     public Payload apply(Command command) {
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
         commands.add(command);
-        return machine.apply(command);
+        return machine.apply(command, events);
     }
 
     @Override

@@ -14,6 +14,8 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.subscription.EventCollector;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftMetrics;
@@ -46,6 +48,8 @@ public final class Applier {
 
     private final Executor applyQueue;
     private final ApplyLoad load;
+    private final EventFeed events;
+    private final EventCollector collector = new EventCollector();
     private final LongConsumer applied;
     private final Consumer<Fault> failed;
     private final Consumer<StateHash> hashed;
@@ -92,6 +96,7 @@ public final class Applier {
             @Nullable DurableMachineState durable,
             Executor applyQueue,
             ApplyLoad load,
+            EventFeed events,
             LongConsumer applied,
             Consumer<Fault> failed,
             Consumer<StateHash> hashed,
@@ -104,6 +109,8 @@ public final class Applier {
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
         this.applyQueue = applyQueue;
         this.load = load;
+        this.events = events;
+        events.skipTo(appliedIndex);
         this.applied = applied;
         this.failed = failed;
         this.hashed = hashed;
@@ -177,6 +184,7 @@ public final class Applier {
                         load.capturing(false);
                         load.progressed(clock.nanoTime());
                     }
+                    events.reportProgress();
                     then.accept(captured);
                 });
     }
@@ -236,6 +244,7 @@ public final class Applier {
                 long reached = durable == null ? 0 : durable.reached().index();
                 appliedIndex = Math.max(reached, meta.position().index());
                 nextIndex = 0;
+                events.skipTo(appliedIndex);
                 hasSessions = state.sessions() > 0;
                 then.run();
             } else {
@@ -295,6 +304,7 @@ public final class Applier {
         }
         if (!stopped) {
             hasSessions = state.sessions() > 0;
+            events.applied(appliedIndex);
             applied.accept(entries.get(entries.size() - 1).index());
         }
     }
@@ -327,7 +337,8 @@ public final class Applier {
         machineRan = true;
         Payload answer =
                 orEmpty(
-                        machine.apply(
+                        collector.apply(
+                                machine,
                                 new Command(entry.position(), entry.timestampMillis(), command)));
         if (durable != null) {
             durable.recordResult(entry, answer);
@@ -355,6 +366,7 @@ public final class Applier {
             failed.accept(ApplyFaults.notCommitted(group, last, e));
             return;
         }
+        collector.flushTo(events);
         uncommitted.forEach(Runnable::run);
         uncommitted.clear();
     }
@@ -379,6 +391,9 @@ public final class Applier {
             log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
             failed.accept(ApplyFaults.machineThrew(group, entry.position(), e));
             return;
+        }
+        if (durable == null) {
+            collector.flushTo(events);
         }
         if (proposal != null && result != null) {
             Payload answer = result;

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -23,9 +24,11 @@ import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -49,6 +52,7 @@ public final class GroupHandle implements PendingCall.Group {
     private final AdmissionControl admission;
     private final AtomicLong lastId;
     private final GroupLifecycle lifecycle;
+    private final EventFeed events;
 
     private final CatchUpCheck catchUp = new CatchUpCheck(this);
     private final OperatorHandle operator = new OperatorHandle(this);
@@ -82,6 +86,9 @@ public final class GroupHandle implements PendingCall.Group {
                                 options.heartbeatInterval(),
                                 options.proposalTimeout()));
         this.lastId = new AtomicLong(firstId);
+        this.events =
+                new EventFeed(
+                        this, (task, nanos) -> host.loop().execute(() -> host.after(nanos, task)));
         this.lifecycle =
                 new GroupLifecycle(
                         group,
@@ -90,6 +97,7 @@ public final class GroupHandle implements PendingCall.Group {
                         view,
                         pendingBytes,
                         options,
+                        events,
                         () -> whenClosed.accept(this));
     }
 
@@ -290,14 +298,16 @@ public final class GroupHandle implements PendingCall.Group {
         return read(query, level, Stamped::new);
     }
 
+    /** Starts a read. Without a query, it only obtains the index. */
     private <T> CompletableFuture<T> read(
-            Payload query, ReadLevel level, ClientFuture.Mapper<T> mapper) {
-        NotDone refusal = tooLarge(query);
+            @Nullable Payload query, ReadLevel level, ClientFuture.Mapper<T> mapper) {
+        Payload counted = query == null ? Payload.EMPTY : query;
+        NotDone refusal = tooLarge(counted);
         if (refusal == null) {
             refusal = lifecycle.rejection();
         }
         if (refusal == null) {
-            refusal = admission.admitRead(weightOf(query));
+            refusal = admission.admitRead(weightOf(counted));
         }
         if (refusal != null) {
             return CompletableFuture.failedFuture(refusal);
@@ -339,6 +349,26 @@ public final class GroupHandle implements PendingCall.Group {
                 new PendingRead(null, host.clock().nanoTime(), Long.MAX_VALUE, ready, counted);
         lifecycle.submit(
                 false, open -> open.requests.read(barrier, ReadLevel.LINEARIZABLE), barrier::fail);
+    }
+
+    EventFeed events() {
+        return events;
+    }
+
+    /** Returns the next page of events. A parked call does not count towards admission limits. */
+    public CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
+        Objects.requireNonNull(topicPrefix, "topicPrefix");
+        if (afterIndex < EventPage.NOW) {
+            throw new IllegalArgumentException(
+                    "afterIndex (" + afterIndex + ") must be a log index, 0 or EventPage.NOW");
+        }
+        NotDone rejection = lifecycle.rejection();
+        if (rejection != null) {
+            return CompletableFuture.failedFuture(rejection);
+        }
+        return afterIndex == EventPage.NOW
+                ? events.at(() -> read(null, ReadLevel.LINEARIZABLE, (index, answer) -> index))
+                : events.next(topicPrefix, afterIndex);
     }
 
     public CatchUpCheck catchUp() {

@@ -11,6 +11,7 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupListeners;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.LinkedHashSet;
 import java.util.Objects;
@@ -35,6 +36,7 @@ public final class GroupLifecycle {
     private final PendingBytes pendingBytes;
     private final long timeoutNanos;
     private final long transferTimeoutNanos;
+    private final EventFeed events;
     private final Runnable whenClosed;
     private final GroupListeners listeners;
 
@@ -65,6 +67,7 @@ public final class GroupLifecycle {
             GroupView view,
             PendingBytes pendingBytes,
             RaftOptions options,
+            EventFeed events,
             Runnable whenClosed) {
         this.group = group;
         this.host = host;
@@ -73,6 +76,7 @@ public final class GroupLifecycle {
         this.pendingBytes = pendingBytes;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.transferTimeoutNanos = options.electionTimeout().multipliedBy(2).toNanos();
+        this.events = events;
         this.whenClosed = whenClosed;
         this.listeners = new GroupListeners(group, turn::post);
     }
@@ -222,6 +226,15 @@ public final class GroupLifecycle {
 
     public void opened(Replica open) {
         replica = open;
+        if (open.core.self().isWitness()) {
+            events.fail(
+                    new NotDone(
+                            NotDone.Reason.WITNESS,
+                            open.core.self()
+                                    + " is a witness of group "
+                                    + group
+                                    + " and has no events; subscribe on another host"));
+        }
         turn.attach(open);
         host.replicas().add(open);
         Set<Request> pending = Objects.requireNonNull(queued);
@@ -263,8 +276,9 @@ public final class GroupLifecycle {
                         + " was still being opened on this host at the deadline; nothing was done");
     }
 
-    /** Fails the requests that are waiting for the replica to open. */
+    /** Fails the requests that are waiting for events or for the replica to open. */
     private void failQueued(NotDone cause) {
+        events.fail(cause);
         Set<Request> pending = queued;
         queued = null;
         if (pending != null) {

@@ -193,6 +193,7 @@ public final class Replica implements SnapshotOwner {
                         durable,
                         handle.applyQueue(),
                         handle.applyQueue().load(),
+                        handle.events(),
                         applyTracker::reached,
                         fault -> turn.post(() -> fail(fault)),
                         hash -> turn.post(() -> step(new Event.Hashed(hash))),
@@ -604,6 +605,7 @@ public final class Replica implements SnapshotOwner {
 
     /** Fails all pending requests except the reads on the apply queue. */
     private void failWaiting(NotDone why) {
+        handle.events().fail(why);
         copies.failAll(why);
         gate.returnForwards();
         proposals.failAll(why);

@@ -163,6 +163,7 @@ final class ReplicaEffects implements Effect.Runner {
         replica.publisher.configurationChanged(now);
         replica.admin.configurationChanged(now);
         replica.peerList.configurationChanged(now);
+        replica.handle.events().membershipChanged(now.membership().contains(replica.core.self()));
     }
 
     @Override

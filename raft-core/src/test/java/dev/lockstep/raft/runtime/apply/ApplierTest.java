@@ -30,6 +30,8 @@ import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.subscription.DetachedGroup;
+import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.RaftMetrics;
@@ -70,6 +72,7 @@ class ApplierTest {
                 null,
                 loop::execute,
                 new ApplyLoad(),
+                new EventFeed(new DetachedGroup(Runnable::run), (task, nanos) -> {}),
                 applied::add,
                 failed,
                 hashes::add,

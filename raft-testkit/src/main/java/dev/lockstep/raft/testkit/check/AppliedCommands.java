@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.check;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.testkit.diagnosis.Output;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /** Every command that any replica has applied, and its result, by index. */
 final class AppliedCommands {
     private @Nullable Command[] commands = new Command[1024];
-    private @Nullable Payload[] answers = new Payload[1024];
+    private @Nullable Output[] answers = new Output[1024];
     private long last;
 
     /** Returns the index of the last command, or 0 if there is none. */
@@ -35,12 +36,13 @@ final class AppliedCommands {
     }
 
     @Nullable Payload answer(long index) {
-        return index < answers.length ? answers[(int) index] : null;
+        Output known = index < answers.length ? answers[(int) index] : null;
+        return known == null ? null : known.result();
     }
 
     /** Records a result unless the index has one, and returns the recorded result. */
-    Payload answer(long index, Payload answer) {
-        Payload known = answers[(int) index];
+    Output answer(long index, Output answer) {
+        Output known = answers[(int) index];
         if (known == null) {
             answers[(int) index] = answer;
             return answer;

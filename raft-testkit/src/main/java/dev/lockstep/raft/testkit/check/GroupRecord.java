@@ -12,6 +12,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import dev.lockstep.raft.testkit.diagnosis.Output;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import java.util.Collection;
 import java.util.List;
@@ -245,8 +246,20 @@ final class GroupRecord {
         return null;
     }
 
-    @Nullable String answered(NodeId node, LogPosition position, Payload answer) {
-        Payload known = commands.answer(position.index(), answer);
+    @Nullable String answered(NodeId node, LogPosition position, Output output) {
+        Output first = commands.answer(position.index(), output);
+        Payload known = first.result();
+        Payload answer = output.result();
+        if (known.equals(answer) && !first.events().equals(output.events())) {
+            return group
+                    + ": replicas published different events for "
+                    + Values.command(Objects.requireNonNull(commands.at(position.index())))
+                    + Values.difference(
+                            "first events",
+                            first.shownEvents(),
+                            "events on " + node,
+                            output.shownEvents());
+        }
         return known.equals(answer)
                 ? null
                 : group

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
@@ -66,7 +67,12 @@ final class WatchedDurableMachine implements DurableStateMachine {
 
     @Override
     public Payload apply(Command command) {
-        return watched.apply(command);
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
+        return watched.apply(command, events);
     }
 
     @Override

@@ -3,14 +3,16 @@ package dev.lockstep.raft.testkit.check;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.diagnosis.Output;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
 
-/** Checks a state machine's commands and results against those of the other replicas. */
+/** Checks a state machine's commands, results and events against those of the other replicas. */
 final class WatchedStateMachine implements StateMachine {
     private final SafetyChecker checker;
     private final GroupRecord record;
@@ -27,10 +29,15 @@ final class WatchedStateMachine implements StateMachine {
 
     @Override
     public Payload apply(Command command) {
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
         checker.breachIfAny(record.applied(node, command));
-        Payload answer = machine.apply(command);
-        checker.breachIfAny(record.answered(node, command.position(), answer));
-        return answer;
+        Output output = Output.of(machine, command, events);
+        checker.breachIfAny(record.answered(node, command.position(), output));
+        return output.result();
     }
 
     @Override

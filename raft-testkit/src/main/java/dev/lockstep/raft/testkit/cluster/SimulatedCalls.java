@@ -1,12 +1,17 @@
 package dev.lockstep.raft.testkit.cluster;
 
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.Subscription;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +43,9 @@ final class SimulatedCalls implements InvocationHandler {
         if (method.getDeclaringClass() == Object.class) {
             return args == null ? method.invoke(target) : proxy == args[0]; // only equals has one
         }
+        if (proxy instanceof GroupClient && method.getName().equals("subscribe")) {
+            return subscribe(proxy, Objects.requireNonNull(args));
+        }
         if (isInherited(method)) {
             // On the target, a view such as a TypedGroup would bypass this proxy.
             return InvocationHandler.invokeDefault(proxy, method, args);
@@ -49,15 +57,52 @@ final class SimulatedCalls implements InvocationHandler {
         thread.enter();
         try {
             Object answer = method.invoke(target, args);
+            if (answer instanceof CompletableFuture<?> page
+                    && method.getName().equals("nextEvents")) {
+                return cancellable(page);
+            }
             return answer instanceof CompletableFuture<?> future
                     ? thread.waitable(
-                            node, !method.getName().startsWith("read"), future, this::watched)
+                            node,
+                            !method.getName().startsWith("read")
+                                    && !(target instanceof Subscription),
+                            future,
+                            this::watched)
                     : answer;
         } catch (InvocationTargetException e) {
             throw e.getCause() == null ? e : e.getCause();
         } finally {
             thread.leave();
         }
+    }
+
+    /** Runs the subscriber inside the simulation, unless the caller has chosen an executor. */
+    private @Nullable Object subscribe(Object proxy, @Nullable Object[] args) throws Throwable {
+        Method withExecutor =
+                GroupClient.class.getMethod(
+                        "subscribe", String.class, long.class, Executor.class, Consumer.class);
+        Executor inline = Runnable::run;
+        Object executor = args.length == withExecutor.getParameterCount() ? args[2] : inline;
+        return watched(
+                InvocationHandler.invokeDefault(
+                        proxy, withExecutor, args[0], args[1], executor, args[args.length - 1]));
+    }
+
+    private CompletableFuture<?> cancellable(CompletableFuture<?> page) {
+        CompletableFuture<?> result = thread.waitable(node, false, page, value -> value);
+        CompletableFuture<?> unused =
+                result.whenComplete(
+                        (value, error) -> {
+                            if (result.isCancelled()) {
+                                thread.enter();
+                                try {
+                                    page.cancel(false);
+                                } finally {
+                                    thread.leave();
+                                }
+                            }
+                        });
+        return result;
     }
 
     private boolean isInherited(Method method) throws NoSuchMethodException {

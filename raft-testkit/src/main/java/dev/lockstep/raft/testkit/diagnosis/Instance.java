@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.diagnosis;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -39,8 +40,15 @@ final class Instance implements StateMachine {
 
     @Override
     public Payload apply(Command command) {
+        return apply(command, EventSink.DISCARD);
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
         lastIndex = command.position().index();
-        return call(() -> "apply() of " + Values.command(command), () -> machine.apply(command));
+        return call(
+                () -> "apply() of " + Values.command(command),
+                () -> machine.apply(command, events));
     }
 
     void applyAll(List<Command> commands) {

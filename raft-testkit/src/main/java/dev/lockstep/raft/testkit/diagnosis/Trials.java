@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.diagnosis;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -27,7 +28,7 @@ final class Trials {
     private final NavigableSet<Integer> positions = new TreeSet<>();
     private final Map<Integer, Reference> references = new HashMap<>();
 
-    private record Reference(List<Payload> results, List<Observation> state) {}
+    private record Reference(List<Output> results, List<Observation> state) {}
 
     /** One visible part of a state. */
     record Observation(String what, @Nullable Object value) {}
@@ -93,10 +94,17 @@ final class Trials {
                 if (!interleaved.isEmpty()) {
                     answer(instance, interleaved.get(i % interleaved.size()));
                 }
-                Payload result = instance.apply(log.get(i));
-                if (!result.equals(reference.results().get(i))) {
+                Output expected = reference.results().get(i);
+                Output actual = Output.of(instance, log.get(i), EventSink.DISCARD);
+                if (!actual.result().equals(expected.result())) {
                     return new Difference(
-                            Values.command(log.get(i)), reference.results().get(i), result);
+                            Values.command(log.get(i)), expected.result(), actual.result());
+                }
+                if (!actual.events().equals(expected.events())) {
+                    return new Difference(
+                            "the events of " + Values.command(log.get(i)),
+                            expected.shownEvents(),
+                            actual.shownEvents());
                 }
             }
             interleaved.forEach(query -> answer(instance, query));
@@ -108,7 +116,10 @@ final class Trials {
 
     private Reference reference(int position) {
         Instance instance = at(0);
-        List<Payload> results = commands(0, position).stream().map(instance::apply).toList();
+        List<Output> results =
+                commands(0, position).stream()
+                        .map(command -> Output.of(instance, command, EventSink.DISCARD))
+                        .toList();
         return new Reference(results, state(instance));
     }
 

@@ -1,0 +1,183 @@
+package dev.lockstep.raft.node;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.event.Level;
+
+/**
+ * Requests a page, delivers it, and only then requests the next, so that a slow subscriber retains
+ * one page at most.
+ */
+final class PagedSubscription implements Subscription {
+    private static final Logger LOG = Loggers.of(PagedSubscription.class);
+
+    private final GroupClient group;
+    private final String prefix;
+    private final Executor executor;
+    private final Consumer<EventBatch> subscriber;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Turns recursion into a loop when pages are ready and the executor runs tasks inline. */
+    private final AtomicInteger requests = new AtomicInteger();
+
+    private volatile long index;
+    private volatile boolean closed;
+    private volatile @Nullable CompletableFuture<EventPage> pending;
+
+    private PagedSubscription(
+            GroupClient group,
+            String prefix,
+            long index,
+            Executor executor,
+            Consumer<EventBatch> subscriber) {
+        this.group = group;
+        this.prefix = Objects.requireNonNull(prefix, "topicPrefix");
+        this.index = index;
+        this.executor = Objects.requireNonNull(executor, "executor");
+        this.subscriber = Objects.requireNonNull(subscriber, "subscriber");
+    }
+
+    static Subscription start(
+            GroupClient group,
+            String prefix,
+            long afterIndex,
+            Executor executor,
+            Consumer<EventBatch> subscriber) {
+        if (afterIndex < 0) {
+            throw new IllegalArgumentException(
+                    "afterIndex ("
+                            + afterIndex
+                            + ") must not be negative; to skip past events, use subscribeFromNow");
+        }
+        PagedSubscription subscription =
+                new PagedSubscription(group, prefix, afterIndex, executor, subscriber);
+        subscription.request();
+        return subscription;
+    }
+
+    /** Subscribes at the current index, and leaves nothing running if the caller gives up. */
+    static CompletableFuture<Subscription> startNow(
+            GroupClient group, String prefix, Consumer<EventBatch> subscriber) {
+        Objects.requireNonNull(subscriber, "subscriber");
+        CompletableFuture<Subscription> started =
+                group.nextEvents(prefix, EventPage.NOW)
+                        .thenApply(now -> group.subscribe(prefix, now.throughIndex(), subscriber));
+        CompletableFuture<Subscription> result = started.copy();
+        CompletableFuture<?> unused =
+                result.whenComplete(
+                        (subscription, error) -> {
+                            if (error != null) {
+                                CompletableFuture<?> unusedClose =
+                                        started.thenAccept(Subscription::close);
+                            }
+                        });
+        return result;
+    }
+
+    private void request() {
+        if (requests.getAndIncrement() > 0) {
+            return;
+        }
+        try {
+            do {
+                if (closed) {
+                    ended.complete(null);
+                    return;
+                }
+                CompletableFuture<EventPage> next = group.nextEvents(prefix, index);
+                pending = next;
+                if (closed) {
+                    next.cancel(false);
+                }
+                CompletableFuture<?> unused = next.whenComplete(this::received);
+            } while (requests.decrementAndGet() > 0);
+        } catch (Throwable e) {
+            fail(e);
+        }
+    }
+
+    private void received(EventPage page, @Nullable Throwable error) {
+        pending = null;
+        try {
+            if (closed) {
+                ended.complete(null);
+            } else if (error != null) {
+                executor.execute(() -> fail(error));
+            } else if (page.batches().isEmpty()) {
+                deliver(page); // progress must not wait for a busy executor
+            } else {
+                executor.execute(() -> deliver(page));
+            }
+        } catch (Throwable e) {
+            fail(error == null ? e : error);
+        }
+    }
+
+    private void deliver(EventPage page) {
+        try {
+            for (EventBatch batch : page.batches()) {
+                if (closed) {
+                    ended.complete(null);
+                    return;
+                }
+                subscriber.accept(batch);
+                index = batch.index();
+            }
+            index = page.throughIndex();
+            request();
+        } catch (Throwable e) {
+            fail(e);
+        }
+    }
+
+    private void fail(Throwable error) {
+        Throwable cause =
+                error instanceof CompletionException && error.getCause() != null
+                        ? error.getCause()
+                        : error;
+        boolean observed = ended.getNumberOfDependents() > 0;
+        ended.completeExceptionally(cause);
+        if (!observed
+                && !(cause instanceof NotDone notDone
+                        && notDone.reason() == NotDone.Reason.CLOSED)) {
+            Throwables.log(
+                    LOG,
+                    Level.WARN,
+                    "{}: the subscription to '{}' has ended at index {}",
+                    group.id(),
+                    prefix,
+                    index,
+                    cause);
+        }
+    }
+
+    @Override
+    public long index() {
+        return index;
+    }
+
+    @Override
+    public CompletableFuture<Void> ended() {
+        return ended;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        CompletableFuture<EventPage> next = pending;
+        if (next != null) {
+            next.cancel(false);
+        }
+    }
+}

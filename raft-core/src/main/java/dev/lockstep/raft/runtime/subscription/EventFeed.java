@@ -1,0 +1,250 @@
+package dev.lockstep.raft.runtime.subscription;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.ObjLongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves a replica's events, and parks the calls for which there are none yet. Thread-safe.
+ *
+ * <p>A parked call has no matching event up to the applied index, whatever the buffer has evicted.
+ * Its caller does not know that, and could not resume from its older index on another replica.
+ * Parked calls therefore get an empty page when the log has advanced: after a delay, at a snapshot,
+ * when half of the buffer has turned over, and before the replica closes.
+ *
+ * <p>The apply thread only hands calls to the completion loop. Pages are built and futures
+ * completed from there.
+ */
+public final class EventFeed {
+    private static final long PROGRESS_NANOS = 1_000_000_000;
+
+    /** Limits timed progress pages to 2,000 a second. */
+    private static final long PROGRESS_NANOS_PER_CALL = 500_000;
+
+    private final PendingCall.Group group;
+    private final ObjLongConsumer<Runnable> timer;
+    private final EventBuffer buffer;
+    private final PrefixIndex<Poll> parked = new PrefixIndex<>();
+    private volatile long appliedIndex;
+    private volatile @Nullable NotDone failure;
+    private volatile @Nullable NotDone removal;
+    private boolean wasMember;
+    private boolean progressScheduled;
+    private long unreportedBytes;
+
+    private record Poll(String prefix, long afterIndex, PendingCall<EventPage> call) {}
+
+    /** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
+    public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
+        this.group = group;
+        this.timer = timer;
+        this.buffer = new EventBuffer(group.group());
+    }
+
+    /** Returns the next page. Cancelling the future unparks the call. */
+    public CompletableFuture<EventPage> next(String prefix, long afterIndex) {
+        try {
+            requireServing();
+            EventPage page = buffer.read(prefix, afterIndex, appliedIndex);
+            return page.batches().isEmpty()
+                    ? park(prefix, afterIndex, page.throughIndex())
+                    : CompletableFuture.completedFuture(page);
+        } catch (NotDone e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Returns an empty page at the index with which a read barrier completes. */
+    public CompletableFuture<EventPage> at(Supplier<CompletableFuture<Long>> barrier) {
+        NotDone refusal = refusal();
+        if (refusal != null) {
+            return CompletableFuture.failedFuture(refusal);
+        }
+        PendingCall<EventPage> call = newCall();
+        call.needsQuorum();
+        CompletableFuture<?> unused =
+                barrier.get()
+                        .whenComplete(
+                                (index, error) -> {
+                                    Throwable cause;
+                                    synchronized (this) {
+                                        cause = error == null ? refusal() : error;
+                                        if (cause == null) {
+                                            deliver(call, () -> new EventPage(List.of(), index));
+                                            return;
+                                        }
+                                    }
+                                    // The completion loop may have closed.
+                                    call.future().completeExceptionally(cause);
+                                });
+        return call.future();
+    }
+
+    private synchronized CompletableFuture<EventPage> park(
+            String prefix, long afterIndex, long scannedIndex) {
+        requireServing();
+        // Only the events that arrived during the caller's scan are read under the lock.
+        EventPage page = buffer.read(prefix, scannedIndex, appliedIndex);
+        if (!page.batches().isEmpty()) {
+            return CompletableFuture.completedFuture(page);
+        }
+        Poll poll = new Poll(prefix, afterIndex, newCall());
+        parked.add(prefix, poll);
+        CompletableFuture<?> unused =
+                poll.call().future().whenComplete((result, error) -> unpark(poll));
+        if (afterIndex < appliedIndex) {
+            scheduleProgress();
+        }
+        return poll.call().future();
+    }
+
+    private PendingCall<EventPage> newCall() {
+        return PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY_COMPLETION);
+    }
+
+    private synchronized void unpark(Poll poll) {
+        parked.remove(poll.prefix(), poll);
+    }
+
+    synchronized int parkedCalls() {
+        return parked.size();
+    }
+
+    /** Adds the events of the next command that has any. */
+    synchronized void publish(EventBatch batch) {
+        if (batch.index() <= appliedIndex) {
+            return; // a durable store was rebuilt from an older snapshot
+        }
+        unreportedBytes += buffer.add(batch);
+        appliedIndex = batch.index();
+        for (PublishedEvent event : batch.events()) {
+            wake(parked.matching(event.topic()), batch.index() - 1);
+        }
+        if (unreportedBytes >= EventBuffer.CAPACITY_BYTES / 2) {
+            reportProgress();
+        }
+    }
+
+    /** Records that all events up to the index have been published. */
+    public synchronized void applied(long index) {
+        appliedIndex = Math.max(appliedIndex, index);
+        scheduleProgress();
+    }
+
+    /** Records that the state has reached the index without running the commands up to it. */
+    public synchronized void skipTo(long index) {
+        long before = appliedIndex;
+        if (index > before) {
+            buffer.skipTo(index);
+            appliedIndex = index;
+            wake(parked.all(), before);
+        }
+    }
+
+    /** Serves calls that have no matching event up to {@code quietIndex}. */
+    private void wake(List<Poll> polls, long quietIndex) {
+        for (Poll poll : polls) {
+            if (poll.afterIndex() < appliedIndex) {
+                unpark(poll);
+                deliver(
+                        poll.call(),
+                        () ->
+                                buffer.read(
+                                        poll.prefix(),
+                                        Math.max(poll.afterIndex(), quietIndex),
+                                        appliedIndex));
+            }
+        }
+    }
+
+    /** Gives an empty page to each parked call whose index is before the applied index. */
+    public synchronized void reportProgress() {
+        unreportedBytes = 0;
+        EventPage progress = new EventPage(List.of(), appliedIndex);
+        for (Poll poll : parked.all()) {
+            if (poll.afterIndex() < appliedIndex) {
+                unpark(poll);
+                deliver(poll.call(), () -> progress);
+            }
+        }
+    }
+
+    private void scheduleProgress() {
+        if (!progressScheduled && parked.size() > 0) {
+            progressScheduled = true;
+            timer.accept(
+                    this::progressDue,
+                    Math.max(PROGRESS_NANOS, parked.size() * PROGRESS_NANOS_PER_CALL));
+        }
+    }
+
+    private synchronized void progressDue() {
+        progressScheduled = false;
+        reportProgress();
+    }
+
+    /** Refuses calls while a former member is outside the group, because it receives no entries. */
+    public synchronized void membershipChanged(boolean isMember) {
+        if (isMember) {
+            wasMember = true;
+            removal = null;
+        } else if (wasMember) {
+            NotDone cause =
+                    new NotDone(
+                            NotDone.Reason.CLOSED,
+                            "this replica was removed from group "
+                                    + group.group()
+                                    + " and receives no more events; resume on a member");
+            removal = cause;
+            failParked(cause);
+        }
+    }
+
+    /** Fails parked and future calls. */
+    public synchronized void fail(NotDone cause) {
+        if (failure == null) {
+            failure = cause;
+            failParked(cause);
+        }
+    }
+
+    private void failParked(NotDone cause) {
+        if (cause.reason() == NotDone.Reason.CLOSED) { // a halted replica may have diverged
+            reportProgress();
+        }
+        for (Poll poll : parked.all()) {
+            unpark(poll);
+            poll.call().deliver(() -> poll.call().future().completeExceptionally(cause));
+        }
+    }
+
+    private @Nullable NotDone refusal() {
+        return failure == null ? removal : failure;
+    }
+
+    private void requireServing() {
+        NotDone refusal = refusal();
+        if (refusal != null) {
+            throw refusal;
+        }
+    }
+
+    private static void deliver(PendingCall<EventPage> call, Supplier<EventPage> page) {
+        call.deliver(
+                () -> {
+                    try {
+                        call.future().complete(page.get());
+                    } catch (EventsCompacted e) {
+                        call.future().completeExceptionally(e);
+                    }
+                });
+    }
+}

@@ -1,0 +1,33 @@
+package dev.lockstep.raft.runtime.subscription;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.replica.RecordingTransport;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import java.util.concurrent.Executor;
+
+/** A group without a replica, for tests of its event feed. */
+public record DetachedGroup(
+        GroupId group,
+        Callbacks callbacks,
+        CoreScheduler coreLoop,
+        GroupView view,
+        boolean inApplyQueue)
+        implements PendingCall.Group {
+    public DetachedGroup(Executor completionLoop) {
+        this(
+                GroupId.of("events"),
+                new Callbacks(completionLoop, null),
+                null,
+                new GroupView(),
+                false);
+    }
+
+    @Override
+    public GroupLogger log() {
+        return RecordingTransport.host().log(group, view);
+    }
+}
