@@ -27,6 +27,11 @@ public interface GroupClient {
     /** Returns the group's ID. */
     GroupId id();
 
+    /** Returns a view of this group that uses the types of its {@link TypedStateMachine}. */
+    default <C, Q, R> TypedClient<C, Q, R> typed(Codecs<C, Q, R> codecs) {
+        return new TypedClient<>(this, codecs);
+    }
+
     /**
      * Replicates a command and applies it to the state machine.
      *

@@ -3,15 +3,13 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftException;
-import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /**
  * A view of a group that encodes commands and decodes responses with {@link Codec}s. Created by
- * {@link RaftGroup#typed}. This class is thread-safe.
+ * {@link RaftGroup#typed(Codec, Codec)}. For a {@link TypedStateMachine}, use {@link TypedClient}.
+ * This class is thread-safe.
  *
  * <p>If encoding fails, the codec's exception is thrown to the caller and nothing is sent.
  *
@@ -41,14 +39,14 @@ public final class TypedGroup<C, A> {
      *     fails with an {@link OutcomeUnknown} whose message says that the command took effect
      */
     public CompletableFuture<A> propose(C command) {
-        return decoded(group.propose(commands.encode(command)), TypedGroup::commandDecodeFailure);
+        return DecodedCalls.map(group.propose(commands.encode(command)), this::commandResponse);
     }
 
     /**
      * Replicates a command like {@link RaftSession#propose}. The session must belong to this group.
      */
     public CompletableFuture<A> propose(RaftSession session, C command) {
-        return decoded(session.propose(commands.encode(command)), TypedGroup::commandDecodeFailure);
+        return DecodedCalls.map(session.propose(commands.encode(command)), this::commandResponse);
     }
 
     /** Performs a linearizable read like {@link RaftGroup#read(Payload)}. */
@@ -61,39 +59,14 @@ public final class TypedGroup<C, A> {
      * future fails with {@link NotDone} ({@code QUERY_FAILED}).
      */
     public CompletableFuture<A> read(C query, ReadLevel level) {
-        return decoded(group.read(commands.encode(query), level), TypedGroup::readDecodeFailure);
+        return DecodedCalls.map(group.read(commands.encode(query), level), this::readResponse);
     }
 
-    private static RaftException commandDecodeFailure(Throwable cause) {
-        return new OutcomeUnknown(
-                "the command took effect, but its response cannot be decoded: " + cause);
+    private A commandResponse(Payload response) {
+        return DecodedCalls.ofCommand(responses, response);
     }
 
-    private static RaftException readDecodeFailure(Throwable cause) {
-        return new NotDone(NotDone.Reason.QUERY_FAILED, "the response cannot be decoded: " + cause);
-    }
-
-    /** Decodes the response. Unlike {@code thenApply}, passes failures on without wrapping them. */
-    private CompletableFuture<A> decoded(
-            CompletableFuture<Payload> request,
-            Function<Throwable, RaftException> onDecodeFailure) {
-        CompletableFuture<A> response = request.newIncompleteFuture();
-        DerivedCall.whenComplete(
-                request,
-                response,
-                (payload, cause) -> {
-                    if (cause != null) {
-                        response.completeExceptionally(cause);
-                        return;
-                    }
-                    try {
-                        response.complete(responses.decode(payload));
-                    } catch (Throwable e) {
-                        RaftException failure = onDecodeFailure.apply(e);
-                        failure.initCause(e);
-                        response.completeExceptionally(failure);
-                    }
-                });
-        return response;
+    private A readResponse(Payload response) {
+        return DecodedCalls.ofRead(responses, response);
     }
 }

@@ -1,8 +1,10 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.Model;
+import dev.lockstep.raft.testkit.check.TypedModel;
 import dev.lockstep.raft.testkit.diagnosis.StateComparison;
 import dev.lockstep.raft.testkit.diagnosis.Subject;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
@@ -27,7 +29,7 @@ public final class SimulationOf {
     private final Supplier<? extends StateMachine> machine;
     private final @Nullable Function<SeededRandom, Payload> commands;
     private final @Nullable Function<SeededRandom, Payload> questions;
-    private final @Nullable Model<?, Payload, Payload> model;
+    private final @Nullable Model<?, UserApplication.Request, Payload> model;
     private final Function<SeededRandom, FaultPlan> plan;
     private final @Nullable Set<Integer> only;
     private final StateComparison comparison;
@@ -40,7 +42,7 @@ public final class SimulationOf {
             Supplier<? extends StateMachine> machine,
             @Nullable Function<SeededRandom, Payload> commands,
             @Nullable Function<SeededRandom, Payload> questions,
-            @Nullable Model<?, Payload, Payload> model,
+            @Nullable Model<?, UserApplication.Request, Payload> model,
             Function<SeededRandom, FaultPlan> plan,
             @Nullable Set<Integer> only,
             StateComparison comparison) {
@@ -58,9 +60,21 @@ public final class SimulationOf {
         return new SimulationOf(machine, source, questions, model, plan, only, comparison);
     }
 
+    /** Sets the command generator for a typed state machine. */
+    public <C> SimulationOf commands(
+            Codecs<C, ?, ?> codecs, Function<SeededRandom, ? extends C> source) {
+        return commands(random -> codecs.commands().encode(source.apply(random)));
+    }
+
     /** Sets the query generator. Without one, clients do not read. */
     public SimulationOf questions(Function<SeededRandom, Payload> source) {
         return new SimulationOf(machine, commands, source, model, plan, only, comparison);
+    }
+
+    /** Sets the query generator for a typed state machine. */
+    public <Q> SimulationOf questions(
+            Codecs<?, Q, ?> codecs, Function<SeededRandom, ? extends Q> source) {
+        return questions(random -> codecs.queries().encode(source.apply(random)));
     }
 
     /**
@@ -68,7 +82,26 @@ public final class SimulationOf {
      * also checked.
      */
     public SimulationOf like(Model<?, Payload, Payload> correct) {
-        return new SimulationOf(machine, commands, questions, correct, plan, only, comparison);
+        return new SimulationOf(
+                machine,
+                commands,
+                questions,
+                UserApplication.adapt(correct),
+                plan,
+                only,
+                comparison);
+    }
+
+    /** Sets such a model for a typed state machine. All generated commands must be decodable. */
+    public <C, Q, R> SimulationOf like(Codecs<C, Q, R> codecs, TypedModel<?, C, Q, R> correct) {
+        return new SimulationOf(
+                machine,
+                commands,
+                questions,
+                UserApplication.adapt(codecs, correct),
+                plan,
+                only,
+                comparison);
     }
 
     /**

@@ -1,11 +1,13 @@
 package dev.lockstep.raft.testkit;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.LinearizabilityChecker;
 import dev.lockstep.raft.testkit.check.Model;
 import dev.lockstep.raft.testkit.check.Operation;
+import dev.lockstep.raft.testkit.check.TypedModel;
 import dev.lockstep.raft.testkit.check.Verdict;
 import dev.lockstep.raft.testkit.diagnosis.Finding;
 import dev.lockstep.raft.testkit.diagnosis.Subject;
@@ -27,7 +29,7 @@ final class UserApplication implements Application<UserApplication.Request, Payl
     private final Subject subject;
     private final Function<SeededRandom, Payload> commands;
     private final @Nullable Function<SeededRandom, Payload> questions;
-    private final @Nullable Model<?, Payload, Payload> model;
+    private final @Nullable Model<?, Request, Payload> model;
     private final Set<Payload> asked = new LinkedHashSet<>();
 
     /** A command or a query. */
@@ -42,7 +44,7 @@ final class UserApplication implements Application<UserApplication.Request, Payl
             Subject subject,
             Function<SeededRandom, Payload> commands,
             @Nullable Function<SeededRandom, Payload> questions,
-            @Nullable Model<?, Payload, Payload> model) {
+            @Nullable Model<?, Request, Payload> model) {
         this.subject = subject;
         this.commands = commands;
         this.questions = questions;
@@ -105,38 +107,63 @@ final class UserApplication implements Application<UserApplication.Request, Payl
     public Verdict check(List<Operation<Request, Payload>> history) {
         return model == null
                 ? new Verdict(Verdict.Kind.LINEARIZABLE, 0, "")
-                : checker(model).check(history);
+                : new LinearizabilityChecker<>(model).check(history);
     }
 
     @Override
     public List<Operation<Request, Payload>> counterexample(
             List<Operation<Request, Payload>> history) {
-        return model == null ? List.of() : checker(model).counterexample(history);
+        return model == null
+                ? List.of()
+                : new LinearizabilityChecker<>(model).counterexample(history);
     }
 
-    private static <S> LinearizabilityChecker<S, Request, Payload> checker(
-            Model<S, Payload, Payload> model) {
-        return new LinearizabilityChecker<>(
-                new Model<S, Request, Payload>() {
-                    @Override
-                    public S initial() {
-                        return model.initial();
-                    }
+    static <S> Model<S, Request, Payload> adapt(Model<S, Payload, Payload> model) {
+        return new Model<S, Request, Payload>() {
+            @Override
+            public S initial() {
+                return model.initial();
+            }
 
-                    @Override
-                    public @Nullable S step(S state, Request input, @Nullable Payload output) {
-                        return model.step(state, input.payload(), output);
-                    }
+            @Override
+            public @Nullable S step(S state, Request input, @Nullable Payload output) {
+                return model.step(state, input.payload(), output);
+            }
 
-                    @Override
-                    public Object partition(Request input) {
-                        return model.partition(input.payload());
-                    }
+            @Override
+            public Object partition(Request input) {
+                return model.partition(input.payload());
+            }
 
-                    @Override
-                    public boolean readOnly(Request input) {
-                        return input.read();
-                    }
-                });
+            @Override
+            public boolean readOnly(Request input) {
+                return input.read();
+            }
+        };
+    }
+
+    static <S, C, Q, R> Model<S, Request, Payload> adapt(
+            Codecs<C, Q, R> codecs, TypedModel<S, C, Q, R> model) {
+        return new Model<S, Request, Payload>() {
+            @Override
+            public S initial() {
+                return model.initial();
+            }
+
+            @Override
+            public @Nullable S step(S state, Request input, @Nullable Payload output) {
+                R result = output == null ? null : codecs.decodeResponse(output);
+                if (!input.read()) {
+                    return model.apply(state, codecs.commands().decode(input.payload()), result);
+                }
+                Q query = codecs.queries().decode(input.payload());
+                return result == null || model.allows(state, query, result) ? state : null;
+            }
+
+            @Override
+            public boolean readOnly(Request input) {
+                return input.read();
+            }
+        };
     }
 }
