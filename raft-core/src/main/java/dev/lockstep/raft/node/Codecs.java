@@ -1,5 +1,6 @@
 package dev.lockstep.raft.node;
 
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import java.util.Objects;
 

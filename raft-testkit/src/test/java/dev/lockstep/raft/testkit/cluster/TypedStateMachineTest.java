@@ -1,0 +1,169 @@
+package dev.lockstep.raft.testkit.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.TypedClient;
+import dev.lockstep.raft.node.TypedSession;
+import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.testkit.RaftSimulation;
+import dev.lockstep.raft.testkit.SimulationFailure;
+import dev.lockstep.raft.testkit.SimulationOf;
+import dev.lockstep.raft.testkit.check.TypedModel;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+class TypedStateMachineTest {
+    private static final Codec<Long> NUMBER = Codec.of(Payload::of, Payload::asLong);
+    private static final Codec<String> TEXT = Codec.of(Payload::of, Payload::asString);
+    private static final Codecs<Long, String, String> CODECS = new Codecs<>(NUMBER, TEXT, TEXT);
+
+    /** Adds numbers. A query is returned with each "?" replaced by the sum. */
+    private static class Sum extends TypedStateMachine<Long, String, String> {
+        long sum;
+
+        Sum() {
+            super(CODECS);
+        }
+
+        @Override
+        protected String apply(Long amount, Command entry, EventSink events) {
+            sum += amount;
+            events.publish("sum", Payload.of(sum));
+            return Long.toString(sum);
+        }
+
+        @Override
+        protected String read(String query) {
+            return query.replace("?", Long.toString(sum));
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long captured = sum;
+            return out -> out.writeLong(captured);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            sum = in.readLong();
+        }
+    }
+
+    private record SumModel(Long initial) implements TypedModel<Long, Long, String, String> {
+        @Override
+        public Long apply(Long sum, Long amount, String result) {
+            return result == null || allows(sum + amount, "?", result) ? sum + amount : null;
+        }
+
+        @Override
+        public boolean allows(Long sum, String query, String result) {
+            return result.equals(sum.toString());
+        }
+    }
+
+    @Test
+    void typedCallsAndSessionsWorkAcrossAFailover() {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            ReplicatedGroup<Sum> group = cluster.open("sum", Sum::new);
+            TypedClient<Long, String, String> client = group.onLeader().typed(CODECS);
+            SessionId id = client.openSession().join().id();
+            assertThat(client.proposeOnce(id, 1, 1, 5L).join()).isEqualTo("5");
+            cluster.kill(group.leader());
+            client = group.onLeader().typed(CODECS);
+            assertThat(client.proposeOnce(id, 1, 1, 5L).join()).isEqualTo("5");
+            try (TypedSession<Long, String> session = client.openSession().join()) {
+                assertThat(session.propose(2L).join()).isEqualTo("7");
+            }
+            long index = client.proposeStamped(1L).join().index();
+            assertThat(client.readStamped("=?", ReadLevel.sequential(index)).join().result())
+                    .isEqualTo("=8");
+            assertThat(client.group().nextEvents("sum", index - 1).join().batches())
+                    .containsExactly(
+                            new EventBatch(
+                                    index, List.of(new PublishedEvent("sum", Payload.of(8)))));
+        }
+    }
+
+    @Test
+    void codecMismatchReportsTheRightOutcomeAndHaltsNoReplica() {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            ReplicatedGroup<Sum> group = cluster.open("sum", Sum::new);
+            RaftGroup leader = group.onLeader();
+            var wrongCommands = leader.typed(new Codecs<>(TEXT, TEXT, TEXT));
+            assertThatThrownBy(wrongCommands.propose("x")::join)
+                    .hasCauseInstanceOf(NotDone.class)
+                    .hasMessageContaining("could not decode");
+            var wrongResults = leader.typed(new Codecs<>(NUMBER, TEXT, NUMBER));
+            assertThatThrownBy(wrongResults.propose(3L)::join)
+                    .hasCauseInstanceOf(OutcomeUnknown.class);
+            assertThatThrownBy(wrongResults.read("?")::join).hasCauseInstanceOf(NotDone.class);
+            for (String node : cluster.nodes()) {
+                assertThat(group.on(node).typed(CODECS).read("?").join()).isEqualTo("3");
+            }
+        }
+    }
+
+    @Test
+    void onlyResultsThatResembleARejectionAreEscaped() {
+        String marker = "\0lockstep:undecodable\0";
+        Sum machine = new Sum();
+        assertThat(machine.apply(entry(Payload.EMPTY))).isEqualTo(Payload.of(marker));
+        assertThat(machine.apply(entry(Payload.of(4)))).isEqualTo(Payload.of("4"));
+        for (String result : List.of("", "\0lock", marker, marker + "x", marker + marker)) {
+            assertThat(CODECS.decodeResponse(machine.query(Payload.of(result)))).isEqualTo(result);
+        }
+    }
+
+    @Test
+    void exceptionsFromSubclassesAreNotTurnedIntoRejections() {
+        Sum strict =
+                new Sum() {
+                    @Override
+                    protected String apply(Long amount, Command entry, EventSink events) {
+                        throw new IllegalStateException("broken");
+                    }
+
+                    @Override
+                    protected void onUndecodable(Command entry, Exception cause) {
+                        throw new IllegalStateException("outdated", cause);
+                    }
+                };
+        assertThatThrownBy(() -> strict.apply(entry(Payload.of(1)))).hasMessage("broken");
+        assertThatThrownBy(() -> strict.apply(entry(Payload.EMPTY))).hasMessage("outdated");
+    }
+
+    @Test
+    @Tag("slow")
+    void simulationChecksATypedModel() {
+        SimulationOf simulation =
+                RaftSimulation.of(Sum::new)
+                        .commands(CODECS, random -> random.nextLong() >>> 32)
+                        .questions(CODECS, random -> "?")
+                        .only();
+        simulation.like(CODECS, new SumModel(0L)).run(1);
+        assertThatThrownBy(() -> simulation.like(CODECS, new SumModel(1L)).run(1))
+                .isInstanceOf(SimulationFailure.class);
+    }
+
+    private static Command entry(Payload payload) {
+        return new Command(new LogPosition(1, 1), 0, payload);
+    }
+}
