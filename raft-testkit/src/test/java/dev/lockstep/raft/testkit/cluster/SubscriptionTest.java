@@ -240,7 +240,10 @@ class SubscriptionTest {
                                         }
                                     });
             for (int i = 0; i < 20; i++) {
-                group.subscribe("", 0, batch -> release.join());
+                var unused =
+                        group.subscribe("", 0, batch -> release.join())
+                                .ended()
+                                .exceptionally(error -> null);
             }
             CountDownLatch delivered = new CountDownLatch(30_000);
             for (int i = 0; i < 10_000; i++) {
