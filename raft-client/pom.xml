@@ -34,5 +34,11 @@
             <artifactId>raft-storage</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <!-- Issues the certificates of the tests. -->
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>bcpkix-jdk18on</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 </project>

@@ -1,6 +1,6 @@
 /** Peer connections over TCP with Netty, and the protobuf wire format. */
 // Protobuf has a stable automatic name but no module descriptor of its own.
-// The target of the qualified export is built after this module.
+// The targets of the qualified exports are built after this module.
 @SuppressWarnings({"requires-automatic", "module"})
 module dev.lockstep.raft.transport.netty {
     requires transitive dev.lockstep.raft.core;
@@ -19,4 +19,8 @@ module dev.lockstep.raft.transport.netty {
     exports dev.lockstep.raft.transport.netty;
     exports dev.lockstep.raft.transport.netty.flow to
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.transport.netty.platform to
+            dev.lockstep.raft.client;
+    exports dev.lockstep.raft.transport.netty.tls to
+            dev.lockstep.raft.client;
 }

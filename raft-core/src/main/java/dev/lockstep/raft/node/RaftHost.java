@@ -107,6 +107,20 @@ public final class RaftHost implements AutoCloseable {
         return handle == null ? null : groupOf(handle);
     }
 
+    /**
+     * Returns access to a group's sessions for a server that relays remote clients, or {@code null}
+     * if the group is not open or opening on this host.
+     */
+    public @Nullable SessionRelay sessionRelay(String group) {
+        GroupHandle handle = runtime.groups().group(GroupId.of(group));
+        return handle == null ? null : new SessionRelay(handle);
+    }
+
+    /** Returns the transport, for inspection. The host owns it: do not send on it or close it. */
+    public Transport transport() {
+        return runtime.transport();
+    }
+
     private RaftGroup groupOf(GroupHandle handle) {
         return workers.decorate(RaftGroup.class, new OpenGroup(handle, runtime.identity()));
     }

@@ -292,6 +292,10 @@ public final class HostRuntime {
         return attributes;
     }
 
+    public Transport transport() {
+        return transport;
+    }
+
     public HostGroups groups() {
         return groups;
     }

@@ -18,7 +18,9 @@ import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -229,6 +231,16 @@ public final class NettyTransport implements Transport {
      */
     public Instant certificateExpiry() {
         return tls().expiry();
+    }
+
+    /**
+     * Returns the CAs that are now trusted to identify peers; empty without TLS or before the
+     * start.
+     */
+    public List<X509Certificate> trustedAuthorities() {
+        TransportRuntime running = runtime;
+        TlsManager tls = running == null ? null : running.tls();
+        return tls == null ? List.of() : tls.trusted();
     }
 
     private TlsManager tls() {

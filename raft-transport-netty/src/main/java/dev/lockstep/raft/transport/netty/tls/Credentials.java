@@ -34,12 +34,7 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
         X509Certificate[] chain = material.chain().toArray(X509Certificate[]::new);
         SslContextBuilder server =
                 SslContextBuilder.forServer(material.key(), chain).clientAuth(ClientAuth.REQUIRE);
-        SslContextBuilder client = SslContextBuilder.forClient().keyManager(material.key(), chain);
-        try {
-            client.endpointIdentificationAlgorithm(null); // a certificate names a node, not a host
-        } catch (NoSuchMethodError ignored) {
-            // Older releases of Netty 4.1 lack the method, and do not verify host names by default.
-        }
+        SslContextBuilder client = client().keyManager(material.key(), chain);
         try {
             PeerTrustManager trust = new PeerTrustManager(trusted.toArray(X509Certificate[]::new));
             return new Credentials(
@@ -49,6 +44,26 @@ record Credentials(SslContext accepting, SslContext dialling, KeyMaterial materi
         } catch (GeneralSecurityException e) {
             throw new IOException("The trusted CAs can't be used: " + e.getMessage(), e);
         }
+    }
+
+    /** Creates the context of a client that has no certificate. */
+    static SslContext anonymous(List<X509Certificate> trusted, TlsOptions options)
+            throws IOException, GeneralSecurityException {
+        return context(
+                client(),
+                new PeerTrustManager(trusted.toArray(X509Certificate[]::new)),
+                options,
+                SslProvider.JDK);
+    }
+
+    private static SslContextBuilder client() {
+        SslContextBuilder client = SslContextBuilder.forClient();
+        try {
+            client.endpointIdentificationAlgorithm(null); // a certificate names a node, not a host
+        } catch (NoSuchMethodError ignored) {
+            // Older releases of Netty 4.1 lack the method, and do not verify host names by default.
+        }
+        return client;
     }
 
     private static SslContext context(

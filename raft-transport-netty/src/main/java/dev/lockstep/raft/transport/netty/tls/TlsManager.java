@@ -15,6 +15,7 @@ import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.locks.ReentrantLock;
 import javax.net.ssl.SSLException;
@@ -183,6 +184,10 @@ public final class TlsManager {
     /** Returns the earliest expiry of this host's certificate and its intermediates. */
     public Instant expiry() {
         return current.material().notAfter();
+    }
+
+    public List<X509Certificate> trusted() {
+        return List.copyOf(current.material().trusted());
     }
 
     public Duration reloadInterval() {

@@ -1,0 +1,175 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.SessionId;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** The resources that one client holds on this host, over all of its connections. */
+final class ClientQuota {
+    record Limits(
+            int connections,
+            int connectionsPerClient,
+            int requests,
+            int subscriptions,
+            int sessions,
+            long bytes,
+            int requestBytes,
+            Duration handshakeTimeout) {}
+
+    private record SessionKey(String group, SessionId id) {}
+
+    private static final Duration RETRY_AFTER = Duration.ofMillis(10);
+
+    /** Responses up to this size are always sent. The request limits bound their total. */
+    private static final int SMALL_RESPONSE_BYTES = 1024;
+
+    private final Limits limits;
+    private final Map<SessionKey, Long> sessionDeadlines = new HashMap<>();
+    private int connections;
+    private int requests;
+    private int openingSessions;
+    private int subscriptions;
+    private long requestBytes;
+    private long unsentBytes;
+
+    ClientQuota(Limits limits) {
+        this.limits = limits;
+    }
+
+    boolean tryConnect() {
+        if (connections >= limits.connectionsPerClient) {
+            return false;
+        }
+        connections++;
+        return true;
+    }
+
+    void disconnected() {
+        connections--;
+    }
+
+    /** Counts a request until {@link #release}, or throws {@link NotDone}. */
+    void acquire(Request request) {
+        if (request.dataBytes() > limits.requestBytes) {
+            throw new NotDone(
+                    NotDone.Reason.TOO_LARGE,
+                    "the request exceeds maxRequestBytes; nothing was done");
+        }
+        if (requestBytes > 0 && requestBytes + request.dataBytes() > limits.bytes) {
+            throw overloaded("maxBytesPerClient");
+        }
+        if (request instanceof Request.NextEvents) {
+            if (subscriptions >= limits.subscriptions) {
+                // Not retryable: a subscription has no deadline, so it would stall without an
+                // error.
+                throw new NotDone(
+                        NotDone.Reason.REFUSED,
+                        "this client has reached maxSubscriptionsPerClient ("
+                                + limits.subscriptions
+                                + "); close some subscriptions or raise the limit");
+            }
+            subscriptions++;
+        } else {
+            if (requests >= limits.requests) {
+                throw overloaded("maxRequestsPerClient");
+            }
+            requests++;
+        }
+        requestBytes += request.dataBytes();
+    }
+
+    void release(Request request) {
+        requestBytes -= request.dataBytes();
+        if (request instanceof Request.NextEvents) {
+            subscriptions--;
+        } else {
+            requests--;
+        }
+    }
+
+    void unsentChanged(int deltaBytes) {
+        unsentBytes += deltaBytes;
+    }
+
+    /** Returns the response, or a failure in its place if it cannot be buffered. */
+    Response bounded(Request request, Response response) {
+        long bytes = response.dataBytes();
+        boolean tooLarge = bytes > FrameHandler.MAX_RESPONSE_BYTES;
+        if (!tooLarge && (bytes <= SMALL_RESPONSE_BYTES || unsentBytes < limits.bytes)) {
+            return response;
+        }
+        if (request instanceof Request.Read || request instanceof Request.NextEvents) {
+            return new Response.Failure(
+                    tooLarge
+                            ? new NotDone(
+                                    NotDone.Reason.TOO_LARGE,
+                                    "the response of "
+                                            + bytes
+                                            + " bytes is too large to send; ask for less")
+                            : overloaded("maxBytesPerClient in unread responses"));
+        }
+        return new Response.Failure(
+                new OutcomeUnknown(
+                        "the command was applied, but its response of "
+                                + bytes
+                                + " bytes was dropped because "
+                                + (tooLarge
+                                        ? "it is too large"
+                                        : "this client has reached maxBytesPerClient in unread responses")));
+    }
+
+    /** Counts a session that is being opened, or throws {@link NotDone}. */
+    void reserveSession() {
+        if (sessionDeadlines.size() + openingSessions >= limits.sessions) {
+            throw new NotDone(
+                    NotDone.Reason.TOO_MANY_SESSIONS,
+                    "this client has reached maxSessionsPerClient ("
+                            + limits.sessions
+                            + "); nothing was done. Close some sessions");
+        }
+        openingSessions++;
+    }
+
+    /** Ends a reservation. The session is null if it could not be opened. */
+    void sessionOpened(String group, @Nullable SessionId id, Duration timeout) {
+        openingSessions--;
+        if (id != null) {
+            sessionDeadlines.put(new SessionKey(group, id), System.nanoTime() + timeout.toNanos());
+        }
+    }
+
+    void renewSession(String group, SessionId id, Duration timeout) {
+        sessionDeadlines.replace(new SessionKey(group, id), System.nanoTime() + timeout.toNanos());
+    }
+
+    void closeSession(String group, SessionId id) {
+        sessionDeadlines.remove(new SessionKey(group, id));
+    }
+
+    void expireSessions(long nowNanos) {
+        sessionDeadlines.values().removeIf(deadline -> nowNanos - deadline > 0);
+    }
+
+    boolean isUnused() {
+        return connections == 0
+                && requests == 0
+                && subscriptions == 0
+                && sessionDeadlines.isEmpty();
+    }
+
+    private static Overloaded overloaded(String limit) {
+        return new Overloaded(
+                "this client has reached "
+                        + limit
+                        + "; nothing was done. Send fewer requests at once",
+                RETRY_AFTER);
+    }
+}

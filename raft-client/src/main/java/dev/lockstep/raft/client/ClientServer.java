@@ -1,0 +1,265 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves a host's groups to {@link RaftClient}s, on a port of its own. Start one on each host, and
+ * close it before the host. This class is thread-safe.
+ */
+public final class ClientServer implements AutoCloseable {
+    private final ServerRuntime runtime;
+    private final Address address;
+
+    private ClientServer(ServerRuntime runtime, Address address) {
+        this.runtime = runtime;
+        this.address = address;
+    }
+
+    /** Returns a new builder. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns the advertised {@code host:port}, which clients can use as a seed. */
+    public String address() {
+        return address.toString();
+    }
+
+    /**
+     * Rejects new requests, waits up to 2 seconds for accepted ones, and closes all connections.
+     * The host keeps running.
+     */
+    @Override
+    public void close() {
+        runtime.close();
+    }
+
+    /**
+     * Configures a server. Limits per client apply to each {@link ClientIdentity#name}. Not
+     * thread-safe.
+     */
+    public static final class Builder {
+        private static final int MAX_REQUEST_BYTES = 64 << 20;
+
+        private @Nullable Address listen;
+        private @Nullable Address advertise;
+        private @Nullable TlsOptions tls;
+        private @Nullable Authorizer authorizer;
+        private boolean plaintext;
+        private boolean clientCertificates = true;
+        private int maxConnections = 4096;
+        private int maxConnectionsPerClient = 256;
+        private int maxRequestsPerClient = 16_384;
+        private int maxSubscriptionsPerClient = 65_536;
+        private int maxSessionsPerClient = 1024;
+        private int maxBytesPerClient = 32 << 20;
+        private int maxRequestBytes = 4 << 20;
+        private Duration handshakeTimeout = Duration.ofSeconds(10);
+
+        private Builder() {}
+
+        /** Sets the {@code host:port} to listen on. Port 0 selects a free port. Required. */
+        public Builder listen(String address) {
+            listen = Address.parse(address);
+            return this;
+        }
+
+        /**
+         * Sets the {@code host:port} at which clients reach this server; port 0 stands for the
+         * bound port. Default: the listen address. Required if that is a wildcard.
+         */
+        public Builder advertise(String address) {
+            advertise = Address.parse(address);
+            return this;
+        }
+
+        /**
+         * Enables TLS. The certificate may be the host's peer certificate. The trusted CAs are
+         * those that issue client certificates, and the peer port must not trust them.
+         */
+        public Builder tls(TlsOptions options) {
+            tls = Objects.requireNonNull(options, "options");
+            return this;
+        }
+
+        /**
+         * Sets whether TLS clients must present a certificate. If not, an authorizer is required.
+         * Default: true.
+         */
+        public Builder clientCertificates(boolean required) {
+            clientCertificates = required;
+            return this;
+        }
+
+        /** Allows listening without TLS on an address other than loopback. Default: false. */
+        public Builder plaintext(boolean allowed) {
+            plaintext = allowed;
+            return this;
+        }
+
+        /** Sets the authorizer. Default: every client that can connect may use every group. */
+        public Builder authorizer(Authorizer authorizer) {
+            this.authorizer = Objects.requireNonNull(authorizer, "authorizer");
+            return this;
+        }
+
+        /** Limits the connections of all clients together. Default: 4,096. */
+        public Builder maxConnections(int limit) {
+            maxConnections = positive("maxConnections", limit);
+            return this;
+        }
+
+        /** Limits a client's connections. Default: 256. */
+        public Builder maxConnectionsPerClient(int limit) {
+            maxConnectionsPerClient = positive("maxConnectionsPerClient", limit);
+            return this;
+        }
+
+        /** Limits a client's proposals and reads in flight. Default: 16,384. */
+        public Builder maxRequestsPerClient(int limit) {
+            maxRequestsPerClient = positive("maxRequestsPerClient", limit);
+            return this;
+        }
+
+        /** Limits a client's requests that wait for events. Default: 65,536. */
+        public Builder maxSubscriptionsPerClient(int limit) {
+            maxSubscriptionsPerClient = positive("maxSubscriptionsPerClient", limit);
+            return this;
+        }
+
+        /** Limits the sessions that a client holds through this host. Default: 1,024. */
+        public Builder maxSessionsPerClient(int limit) {
+            maxSessionsPerClient = positive("maxSessionsPerClient", limit);
+            return this;
+        }
+
+        /**
+         * Limits the size of a client's requests in flight and, separately, of its unread
+         * responses. Default: 32 MiB.
+         */
+        public Builder maxBytesPerClient(int limit) {
+            maxBytesPerClient = positive("maxBytesPerClient", limit);
+            return this;
+        }
+
+        /**
+         * Limits the size of one command or query, up to 64 MiB. The group's {@code
+         * maxPayloadBytes} also applies. Default: 4 MiB.
+         */
+        public Builder maxRequestBytes(int limit) {
+            if (limit > MAX_REQUEST_BYTES) {
+                throw new IllegalArgumentException(
+                        "maxRequestBytes must be at most 64 MiB: " + limit);
+            }
+            maxRequestBytes = positive("maxRequestBytes", limit);
+            return this;
+        }
+
+        /** Limits the time from connecting to the first authorized request. Default: 10 seconds. */
+        public Builder handshakeTimeout(Duration timeout) {
+            handshakeTimeout = RaftClient.checkTimeout("handshakeTimeout", timeout);
+            return this;
+        }
+
+        /**
+         * Starts serving a host's groups, including those opened later.
+         *
+         * @return the running server, which the caller must close
+         * @throws IllegalArgumentException if a setting is missing, or the settings are unsafe
+         * @throws IOException if the TLS files are unusable or the address cannot be bound
+         */
+        public ClientServer start(RaftHost host) throws IOException {
+            if (listen == null) {
+                throw new IllegalArgumentException(
+                        "ClientServer needs a listen address; set it on the builder");
+            }
+            Address named = advertise == null ? listen : advertise;
+            InetSocketAddress bind = listen.resolve();
+            check(bind.getAddress());
+            ServerRuntime runtime =
+                    new ServerRuntime(
+                            host,
+                            security(host),
+                            new ClientQuota.Limits(
+                                    maxConnections,
+                                    maxConnectionsPerClient,
+                                    maxRequestsPerClient,
+                                    maxSubscriptionsPerClient,
+                                    maxSessionsPerClient,
+                                    maxBytesPerClient,
+                                    maxRequestBytes,
+                                    handshakeTimeout));
+            try {
+                int port = runtime.listen(bind);
+                Address address = named.port() == 0 ? new Address(named.host(), port) : named;
+                host.advertise(ServedGroup.ADDRESS_ATTRIBUTE, address.toString());
+                ServerRuntime.LOG.info(
+                        "{}: serving clients at {} ({})",
+                        host.identity().node(),
+                        address,
+                        tls == null ? "plaintext" : "TLS");
+                return new ClientServer(runtime, address);
+            } catch (IOException | RuntimeException e) {
+                runtime.close();
+                throw e;
+            }
+        }
+
+        private void check(InetAddress bind) {
+            if (tls != null && plaintext) {
+                throw new IllegalArgumentException(
+                        "tls and plaintext exclude each other; remove one");
+            }
+            if (tls == null && !plaintext && !bind.isLoopbackAddress()) {
+                throw new IllegalArgumentException(
+                        listen
+                                + " is not a loopback address, and without TLS others on the network could read and change the data. Set tls or, on a trusted network, plaintext");
+            }
+            if (advertise == null && bind.isAnyLocalAddress()) {
+                throw new IllegalArgumentException(
+                        "clients cannot connect to the wildcard address "
+                                + listen
+                                + "; set advertise to this host's name and port");
+            }
+            if (tls != null && !clientCertificates && authorizer == null) {
+                throw new IllegalArgumentException(
+                        "without client certificates anyone could connect; set an authorizer that checks tokens");
+            }
+        }
+
+        private ServerSecurity security(RaftHost host) throws IOException {
+            ServerSecurity security =
+                    new ServerSecurity(
+                            tls == null ? null : ClientPortTls.forServer(tls),
+                            tls != null && clientCertificates,
+                            authorizer == null ? (client, group, operation) -> true : authorizer);
+            String conflict = security.conflictWithPeers(host, List.of());
+            if (conflict != null) {
+                throw new IllegalArgumentException(conflict);
+            }
+            if (tls != null && ServerSecurity.peerAuthorities(host).isEmpty()) {
+                ServerRuntime.LOG.warn(
+                        "{}: the peer port does not use NettyTransport's TLS. Make sure that clients cannot connect to it",
+                        host.identity().node());
+            }
+            return security;
+        }
+
+        private static int positive(String name, int value) {
+            if (value < 1) {
+                throw new IllegalArgumentException(name + " must be at least 1: " + value);
+            }
+            return value;
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.routing.ClientRuntime;
+import dev.lockstep.raft.client.routing.ClientSettings;
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Accesses a cluster's groups from a process that is not a member. The client finds each group's
+ * leader, follows membership changes, pipelines requests, and retries them where that is safe. It
+ * is thread-safe; share one per process.
+ *
+ * <p>Futures complete on one callback thread, unless {@link Builder#callbacks} is set. Dependent
+ * stages must not block that thread. There, {@code join} and {@code get} on an incomplete future of
+ * this client fail immediately, with an {@link IllegalStateException} as the cause.
+ */
+public final class RaftClient implements AutoCloseable {
+    private final ClientRuntime runtime;
+
+    private RaftClient(ClientRuntime runtime) {
+        this.runtime = runtime;
+    }
+
+    /** Returns a new builder. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /**
+     * Returns the client of a group. It connects on first use.
+     *
+     * @throws IllegalArgumentException if the name is not a valid group name
+     */
+    public GroupClient group(String name) {
+        return runtime.group(GroupId.of(name));
+    }
+
+    /**
+     * Closes this client's sessions, waits up to 1 second for requests in flight, and disconnects.
+     * Remaining requests fail with {@code NotDone}, or with {@code OutcomeUnknown} if they may take
+     * effect.
+     */
+    @Override
+    public void close() {
+        runtime.close();
+    }
+
+    static Duration checkTimeout(String name, Duration timeout) {
+        if (timeout.compareTo(Duration.ofMillis(1)) < 0
+                || timeout.compareTo(Duration.ofDays(1)) > 0) {
+            throw new IllegalArgumentException(name + " must be 1 ms to 1 day: " + timeout);
+        }
+        return timeout;
+    }
+
+    /** Configures a client. Not thread-safe. */
+    public static final class Builder {
+        private static final int MAX_TOKEN_CHARS = 8192;
+
+        private @Nullable ClusterId cluster;
+        private List<Address> seeds = List.of();
+        private @Nullable TlsOptions tls;
+        private @Nullable Path trusted;
+        private boolean plaintext;
+        private String token = "";
+        private Duration timeout = Duration.ofSeconds(10);
+        private @Nullable Executor callbacks;
+
+        private Builder() {}
+
+        /** Sets the cluster's name. Hosts of other clusters are refused. Required. */
+        public Builder cluster(String id) {
+            cluster = new ClusterId(id);
+            return this;
+        }
+
+        /**
+         * Sets the addresses of some {@link ClientServer}s, from which the client learns the
+         * others. Required.
+         *
+         * @param addresses each {@code host:port}, or a comma-separated list of them
+         * @throws IllegalArgumentException if an address is malformed
+         */
+        public Builder seeds(String... addresses) {
+            List<Address> parsed =
+                    Stream.of(addresses)
+                            .flatMap(list -> list.replace(',', '\n').lines())
+                            .filter(item -> !item.isBlank())
+                            .map(Address::parse)
+                            .toList();
+            if (parsed.stream().anyMatch(seed -> seed.port() == 0)) {
+                throw new IllegalArgumentException(
+                        "the port of a seed must be 1 to 65535: " + parsed);
+            }
+            seeds = parsed;
+            return this;
+        }
+
+        /**
+         * Enables TLS with a client certificate. Trust only the CAs that issue the hosts'
+         * certificates.
+         */
+        public Builder tls(TlsOptions options) {
+            tls = Objects.requireNonNull(options, "options");
+            trusted = null;
+            return this;
+        }
+
+        /** Enables TLS without a client certificate, trusting the CAs in a PEM file. */
+        public Builder tls(Path trustedPem) {
+            trusted = Objects.requireNonNull(trustedPem, "trustedPem");
+            tls = null;
+            return this;
+        }
+
+        /** Allows connections without TLS to addresses other than loopback. Default: false. */
+        public Builder plaintext(boolean allowed) {
+            plaintext = allowed;
+            return this;
+        }
+
+        /**
+         * Sets a token of 1 to 8,192 characters for the hosts' {@link Authorizer}. Default: none.
+         */
+        public Builder token(String token) {
+            if (token.isEmpty() || token.length() > MAX_TOKEN_CHARS) {
+                throw new IllegalArgumentException(
+                        "a token must have 1 to " + MAX_TOKEN_CHARS + " characters");
+            }
+            this.token = token;
+            return this;
+        }
+
+        /**
+         * Sets the deadline of a proposal or read, including all retries. Waiting for events has no
+         * deadline. Default: 10 seconds.
+         */
+        public Builder timeout(Duration timeout) {
+            this.timeout = checkTimeout("timeout", timeout);
+            return this;
+        }
+
+        /**
+         * Sets the executor on which futures complete. Tasks that it rejects run on the client's
+         * callback thread.
+         */
+        public Builder callbacks(Executor executor) {
+            callbacks = Objects.requireNonNull(executor, "executor");
+            return this;
+        }
+
+        /**
+         * Creates the client, which the caller must close. No host needs to be running.
+         *
+         * @throws IllegalArgumentException if a setting is missing or settings conflict
+         * @throws UncheckedIOException if the TLS files are unusable
+         */
+        public RaftClient build() {
+            if (cluster == null || seeds.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "RaftClient needs "
+                                + (cluster == null ? "a cluster" : "a seed")
+                                + "; set it on the builder");
+            }
+            if (plaintext && (tls != null || trusted != null)) {
+                throw new IllegalArgumentException(
+                        "tls and plaintext exclude each other; remove one");
+            }
+            return new RaftClient(
+                    new ClientRuntime(
+                            new ClientSettings(
+                                    cluster,
+                                    seeds,
+                                    loadTls(),
+                                    plaintext,
+                                    new Request.Hello(FrameHandler.VERSION, token),
+                                    timeout),
+                            callbacks));
+        }
+
+        private @Nullable ClientPortTls loadTls() {
+            try {
+                if (tls != null) {
+                    return ClientPortTls.forClient(tls);
+                }
+                return trusted == null ? null : ClientPortTls.forClient(trusted);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e.getMessage(), e);
+            }
+        }
+    }
+}

@@ -1,0 +1,286 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.SessionRelay;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Authorizes the requests of one connection and runs them on the host. Runs on the event loop. */
+final class RequestDispatcher {
+    private record Rejection(long epoch, RaftException cause) {}
+
+    private static final int MAX_REJECTIONS = 1024;
+
+    private final ServerRuntime server;
+    private final ClientIdentity client;
+    private final ClientQuota quota;
+    private final BiConsumer<Long, Response> responses;
+    private final Map<String, ServedGroup> batchGroups = new HashMap<>();
+    private final Map<String, Rejection> rejections = new HashMap<>();
+    private final Map<Long, CompletableFuture<?>> parked = new HashMap<>();
+    private boolean authorized;
+    private int running;
+
+    RequestDispatcher(
+            ServerRuntime server,
+            ClientIdentity client,
+            ClientQuota quota,
+            BiConsumer<Long, Response> responses) {
+        this.server = server;
+        this.client = client;
+        this.quota = quota;
+        this.responses = responses;
+    }
+
+    /** Returns whether any request has been allowed. */
+    boolean wasAuthorized() {
+        return authorized;
+    }
+
+    /** Returns whether a request other than one for events awaits its response. */
+    boolean isBusy() {
+        return running > parked.size();
+    }
+
+    void endOfBatch() {
+        batchGroups.clear();
+    }
+
+    void cancel(long id) {
+        CompletableFuture<?> waiting = parked.get(id);
+        if (waiting != null) {
+            waiting.cancel(false);
+        }
+    }
+
+    void close() {
+        List.copyOf(parked.keySet()).forEach(this::cancel);
+    }
+
+    void dispatch(long id, Request.ToGroup request) {
+        if (parked.containsKey(id)) {
+            throw new IllegalArgumentException("request ID " + id + " is in use");
+        }
+        ServedGroup served;
+        try {
+            authorize(request);
+            server.requireOpen();
+            served =
+                    batchGroups.computeIfAbsent(
+                            request.group(), name -> ServedGroup.find(server.host(), name));
+            if (request instanceof Request.Describe) {
+                responses.accept(id, served.describe(server.host()));
+                return;
+            }
+            admit(request, served);
+        } catch (NotDone e) {
+            fail(id, request, e);
+            return;
+        }
+        running++;
+        try {
+            start(id, request, served);
+        } catch (IllegalArgumentException e) {
+            finish(
+                    id,
+                    request,
+                    new Response.Failure(
+                            new NotDone(
+                                    NotDone.Reason.REFUSED, "invalid request: " + e.getMessage())));
+        } catch (RuntimeException e) {
+            finish(id, request, failure(e));
+        }
+    }
+
+    private void authorize(Request.ToGroup request) {
+        String group = GroupId.of(request.group()).name();
+        Authorizer.Operation operation = Authorizer.Operation.PROPOSE;
+        if (request instanceof Request.Read) {
+            operation = Authorizer.Operation.READ;
+        } else if (request instanceof Request.NextEvents) {
+            operation = Authorizer.Operation.SUBSCRIBE;
+        }
+        boolean any = request instanceof Request.Describe;
+        boolean allowed =
+                any
+                        ? Stream.of(Authorizer.Operation.values())
+                                .anyMatch(each -> server.allows(client, group, each))
+                        : server.allows(client, group, operation);
+        if (!allowed) {
+            throw new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "client "
+                            + client
+                            + " is not authorized for "
+                            + (any ? "any operation" : operation.name())
+                            + " on group "
+                            + group
+                            + "; nothing was done. Check its certificate or token");
+        }
+        authorized = true;
+    }
+
+    private void admit(Request.ToGroup request, ServedGroup served) {
+        Rejection earlier = rejections.get(request.group());
+        if (earlier != null
+                && request instanceof Request.Propose proposal
+                && proposal.epoch() == earlier.epoch) {
+            throw earlier.cause; // if this one succeeded, the earlier one could not be retried in
+                                 // order
+        }
+        if (needsLeader(request)) {
+            served.requireLeader();
+        }
+        quota.acquire(request);
+    }
+
+    private static boolean needsLeader(Request request) {
+        if (request instanceof Request.Read read) {
+            return read.level() instanceof ReadLevel.Linearizable
+                    || read.level() instanceof ReadLevel.Lease;
+        }
+        return !(request instanceof Request.NextEvents events)
+                || events.needsLeader()
+                || events.afterIndex() == EventPage.NOW;
+    }
+
+    private void start(long id, Request.ToGroup request, ServedGroup served) {
+        RaftGroup group = served.group();
+        if (request instanceof Request.Propose proposal) {
+            relay(id, request, group.proposeStamped(proposal.command()), Response.Result::new);
+        } else if (request instanceof Request.Read read) {
+            relay(id, request, group.readStamped(read.query(), read.level()), Response.Result::new);
+        } else if (request instanceof Request.NextEvents events) {
+            CompletableFuture<EventPage> page =
+                    group.nextEvents(events.prefix(), events.afterIndex());
+            parked.put(id, page);
+            relay(id, request, page, Response.Events::new);
+        } else {
+            startInSession(id, request, served);
+        }
+    }
+
+    private void startInSession(long id, Request.ToGroup request, ServedGroup served) {
+        SessionRelay sessions = served.sessions();
+        Duration timeout = sessions.options().sessionTimeout();
+        String group = request.group();
+        if (request instanceof Request.ProposeOnce once) {
+            quota.renewSession(group, once.command().session(), timeout);
+            relay(
+                    id,
+                    request,
+                    served.group().proposeOnce(once.command()),
+                    answer -> new Response.Result(new Stamped(0, answer)));
+        } else if (request instanceof Request.KeepAlive alive) {
+            quota.renewSession(group, alive.session(), timeout);
+            relay(
+                    id,
+                    request,
+                    sessions.keepAlive(alive.session(), alive.lowestUnanswered()),
+                    session -> new Response.Done());
+        } else if (request instanceof Request.CloseSession close) {
+            relay(
+                    id,
+                    request,
+                    sessions.close(close.session()),
+                    session -> {
+                        quota.closeSession(group, session);
+                        return new Response.Done();
+                    });
+        } else {
+            quota.reserveSession();
+            CompletableFuture<SessionId> opened =
+                    sessions.open(((Request.OpenSession) request).nonce());
+            var unused =
+                    opened.whenCompleteAsync(
+                            (session, cause) -> quota.sessionOpened(group, session, timeout),
+                            server.loop());
+            relay(
+                    id,
+                    request,
+                    opened,
+                    session ->
+                            new Response.Session(
+                                    session,
+                                    timeout.toMillis(),
+                                    sessions.options().maxSessionAnswers()));
+        }
+    }
+
+    private <T> void relay(
+            long id,
+            Request.ToGroup request,
+            CompletableFuture<T> result,
+            Function<T, Response> mapper) {
+        // An immediate rejection must be recorded before the next proposal is read.
+        Executor executor = result.isDone() ? this::runOnLoop : server.loop();
+        var unused =
+                result.handle(
+                        (value, cause) -> {
+                            executor.execute(
+                                    () ->
+                                            finish(
+                                                    id,
+                                                    request,
+                                                    cause == null
+                                                            ? mapper.apply(value)
+                                                            : failure(cause)));
+                            return id;
+                        });
+    }
+
+    private void runOnLoop(Runnable task) {
+        if (server.loop().inLoop()) {
+            task.run();
+        } else {
+            server.loop().execute(task);
+        }
+    }
+
+    private static Response failure(Throwable cause) {
+        RaftException known = RaftException.in(cause);
+        return new Response.Failure(
+                known != null ? known : new OutcomeUnknown("the request ended with " + cause));
+    }
+
+    private void finish(long id, Request.ToGroup request, Response response) {
+        running--;
+        quota.release(request);
+        if (request instanceof Request.NextEvents) {
+            parked.remove(id);
+        }
+        if (response instanceof Response.Failure failure) {
+            fail(id, request, failure.cause());
+        } else {
+            responses.accept(id, quota.bounded(request, response));
+        }
+    }
+
+    private void fail(long id, Request.ToGroup request, RaftException cause) {
+        Response.Failure failure = new Response.Failure(cause);
+        if (request instanceof Request.Propose proposal && failure.isRetryable()) {
+            if (rejections.size() >= MAX_REJECTIONS) {
+                rejections.clear(); // safe, because the client enforces the order
+            }
+            rejections.put(proposal.group(), new Rejection(proposal.epoch(), cause));
+        }
+        responses.accept(id, failure);
+    }
+}

@@ -1,0 +1,74 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.SessionRelay;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A group as the server found it at the start of a batch of requests. */
+record ServedGroup(RaftGroup group, SessionRelay sessions, GroupStatus status) {
+    static final String ADDRESS_ATTRIBUTE = "client";
+    private static final Logger LOG = LoggerFactory.getLogger(ClientServer.class);
+
+    /** Looks up a group, or throws {@link NotDone}. */
+    static ServedGroup find(RaftHost host, String name) {
+        RaftGroup group = host.group(name);
+        SessionRelay sessions = host.sessionRelay(name);
+        if (group == null || sessions == null) {
+            throw new NotDone(
+                    NotDone.Reason.CLOSED,
+                    "group " + name + " is not open on " + host.identity().node());
+        }
+        return new ServedGroup(group, sessions, group.status());
+    }
+
+    /** Throws if no leader is known. A request that waited here could not move to another host. */
+    void requireLeader() {
+        if (status.leader() == null) {
+            throw new NotDone(
+                    NotDone.Reason.NO_LEADER,
+                    status.node() + " knows no leader of group " + group.id());
+        }
+    }
+
+    Response.View describe(RaftHost host) {
+        Configuration configuration = status.configuration();
+        List<ReplicaId> replicas =
+                configuration == null ? List.of() : configuration.membership().replicas();
+        List<Address> members = new ArrayList<>();
+        boolean isMember = false;
+        for (ReplicaId replica : replicas) {
+            isMember |= replica.node().equals(status.node()) && !replica.isWitness();
+            String address = host.attributes(replica.node()).get(ADDRESS_ATTRIBUTE);
+            if (address != null) {
+                try {
+                    members.add(Address.parse(address));
+                } catch (IllegalArgumentException e) {
+                    LOG.debug("{} advertises an invalid client address", replica.node(), e);
+                }
+            }
+        }
+        return new Response.View(
+                isMember && status.fault() == null ? state() : Response.View.UNUSABLE,
+                status.term(),
+                members);
+    }
+
+    private int state() {
+        if (status.leader() == null) {
+            return Response.View.LEADERLESS;
+        }
+        return status.node().equals(status.leader())
+                ? Response.View.LEADER
+                : Response.View.FOLLOWER;
+    }
+}

@@ -1,0 +1,173 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.spi.HostIdentity;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The host's end of a connection: handshake, heartbeats and timeouts. Runs on the event loop. */
+final class ServerConnection extends FrameHandler {
+    private static final long HEARTBEAT_NANOS = Duration.ofMillis(250).toNanos();
+    private static final long IDLE_MILLIS = 30_000;
+
+    private final ServerRuntime server;
+    private final InetSocketAddress remote;
+    private @Nullable ClientQuota quota;
+    private @Nullable RequestDispatcher dispatcher;
+    private long heartbeatNanos = System.nanoTime();
+    private long ageMillis;
+    private long idleMillis;
+
+    ServerConnection(ServerRuntime server, InetSocketAddress remote) {
+        this.server = server;
+        this.remote = remote;
+    }
+
+    /** Returns whether this connection comes from an address and is still in its handshake. */
+    boolean isHandshakingFrom(InetAddress address) {
+        return dispatcher == null && remote.getAddress().equals(address);
+    }
+
+    boolean isBusy() {
+        return dispatcher != null && dispatcher.isBusy();
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        HostIdentity self = server.host().identity();
+        write(
+                0,
+                new Response.Welcome(
+                        VERSION,
+                        VERSION,
+                        self.cluster(),
+                        self.node(),
+                        server.limits().requestBytes()));
+    }
+
+    @Override
+    protected int maxFrameBytes() {
+        return HEADROOM_BYTES
+                + (dispatcher != null && dispatcher.wasAuthorized()
+                        ? server.limits().requestBytes()
+                        : 0);
+    }
+
+    @Override
+    protected void received(long id, ByteBuf body) throws IOException {
+        idleMillis = 0;
+        Request request = Request.read(body);
+        if (dispatcher == null) {
+            try {
+                greet(request);
+            } catch (NotDone e) {
+                write(0, new Response.Failure(e));
+                drop(e.getMessage());
+            }
+        } else if (request instanceof Request.ToGroup toGroup) {
+            dispatcher.dispatch(id, toGroup);
+        } else if (request instanceof Request.Cancel) {
+            dispatcher.cancel(id);
+        }
+    }
+
+    private void greet(Request first) throws IOException {
+        if (!(first instanceof Request.Hello hello) || hello.version() != VERSION) {
+            throw new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "expected a handshake in client protocol version " + VERSION);
+        }
+        X509Certificate certificate = null;
+        if (server.security().needsCertificate()) {
+            List<X509Certificate> chain = certificates();
+            String conflict = server.security().conflictWithPeers(server.host(), chain);
+            if (conflict != null) {
+                throw new NotDone(NotDone.Reason.REFUSED, conflict);
+            }
+            certificate = chain.get(0);
+        }
+        ClientIdentity client =
+                new ClientIdentity(
+                        remote, certificate, hello.token().isEmpty() ? null : hello.token());
+        quota = server.connect(client);
+        dispatcher = new RequestDispatcher(server, client, quota, this::write);
+        write(0, new Response.Done());
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        // The superclass would keep reading while reads are suspended, as it sees no decoded
+        // message.
+        discardSomeReadBytes();
+        if (dispatcher != null) {
+            dispatcher.endOfBatch();
+            long now = System.nanoTime();
+            if (now - heartbeatNanos >= HEARTBEAT_NANOS) {
+                heartbeatNanos = now;
+                write(0, new Response.Done());
+            }
+        }
+    }
+
+    @Override
+    public void channelWritabilityChanged(ChannelHandlerContext context) {
+        context.channel().config().setAutoRead(context.channel().isWritable());
+    }
+
+    @Override
+    protected void unsentChanged(int deltaBytes) {
+        if (quota != null) {
+            quota.unsentChanged(deltaBytes);
+        }
+    }
+
+    void tick(long elapsedMillis) {
+        if ((dispatcher == null || !dispatcher.wasAuthorized())
+                && ageMillis >= server.limits().handshakeTimeout().toMillis()) {
+            drop("it made no authorized request within handshakeTimeout");
+        } else if (idleMillis >= IDLE_MILLIS) {
+            drop("it is silent or does not read its responses");
+        }
+        ageMillis += elapsedMillis;
+        idleMillis += elapsedMillis;
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (cause instanceof IOException) { // protocol and TLS errors arrive wrapped
+            ServerRuntime.LOG.debug("Lost the connection of client {}", remote, cause);
+            close();
+        } else {
+            drop(cause.toString());
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) throws Exception {
+        close();
+        super.channelInactive(context);
+    }
+
+    private void drop(String reason) {
+        server.warn("closed the connection of client " + remote + ": " + reason, null);
+        close();
+    }
+
+    void close() {
+        disconnect();
+        if (server.remove(this) && dispatcher != null && quota != null) {
+            dispatcher.close();
+            quota.disconnected();
+        }
+    }
+}

@@ -1,0 +1,211 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import dev.lockstep.raft.transport.netty.platform.SocketBackend;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Accepts connections, and holds the state that they share. That state is confined to the loop. */
+final class ServerRuntime {
+    static final Logger LOG = LoggerFactory.getLogger(ClientServer.class);
+    private static final long TICK_MILLIS = 250;
+    private static final long DRAIN_MILLIS = 2000;
+    private static final long DRAIN_POLL_NANOS = 5_000_000;
+    private static final WriteBufferWaterMark WRITE_BUFFER =
+            new WriteBufferWaterMark(128 << 10, 256 << 10);
+
+    private final RaftHost host;
+    private final ServerSecurity security;
+    private final ClientQuota.Limits limits;
+    private final NetworkLoop loop;
+    private final Set<ServerConnection> connections = new HashSet<>();
+    private final Map<String, ClientQuota> quotas = new HashMap<>();
+    private final LogThrottle warnings = new LogThrottle();
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private volatile @Nullable Channel listener;
+
+    ServerRuntime(RaftHost host, ServerSecurity security, ClientQuota.Limits limits) {
+        this.host = host;
+        this.security = security;
+        this.limits = limits;
+        loop = new NetworkLoop("lockstep-client-server-" + host.identity().node(), security.tls());
+    }
+
+    RaftHost host() {
+        return host;
+    }
+
+    ServerSecurity security() {
+        return security;
+    }
+
+    ClientQuota.Limits limits() {
+        return limits;
+    }
+
+    NetworkLoop loop() {
+        return loop;
+    }
+
+    /** Starts listening, and returns the bound port. */
+    int listen(InetSocketAddress address) throws IOException {
+        ChannelFuture bound =
+                new ServerBootstrap()
+                        .group(loop.group())
+                        .channel(SocketBackend.serverChannel())
+                        .option(ChannelOption.SO_REUSEADDR, true)
+                        .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITE_BUFFER)
+                        .childHandler(
+                                new ChannelInitializer<Channel>() {
+                                    @Override
+                                    protected void initChannel(Channel channel) {
+                                        accept(channel);
+                                    }
+                                })
+                        .bind(address)
+                        .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException(
+                    "Cannot listen for clients on "
+                            + address
+                            + ": "
+                            + bound.cause().getMessage()
+                            + ". Choose a free port on an address of this machine",
+                    bound.cause());
+        }
+        loop.every(TICK_MILLIS, this::tick);
+        listener = bound.channel();
+        return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+    }
+
+    private void accept(Channel channel) {
+        InetSocketAddress remote = (InetSocketAddress) channel.remoteAddress();
+        if (connections.size() >= limits.connections()
+                || connections.stream()
+                                .filter(each -> each.isHandshakingFrom(remote.getAddress()))
+                                .count()
+                        >= limits.connectionsPerClient()) {
+            warn(
+                    "refused client "
+                            + remote
+                            + ": maxConnections or maxConnectionsPerClient is reached",
+                    null);
+            var unused = channel.close();
+            return;
+        }
+        ClientPortTls tls = security.tls();
+        if (tls != null) {
+            SslHandler handler = tls.handler(channel, loop.tlsWork());
+            handler.engine().setNeedClientAuth(security.needsCertificate());
+            channel.pipeline().addLast(handler);
+        }
+        ServerConnection connection = new ServerConnection(this, remote);
+        connections.add(connection);
+        channel.pipeline().addLast(connection);
+    }
+
+    /** Counts a client's new connection, or throws {@link NotDone}. */
+    ClientQuota connect(ClientIdentity client) {
+        ClientQuota quota = quotas.computeIfAbsent(client.name(), name -> new ClientQuota(limits));
+        if (!quota.tryConnect()) {
+            throw new Overloaded(
+                    "client "
+                            + client
+                            + " has reached maxConnectionsPerClient; share one RaftClient per process",
+                    Duration.ofSeconds(1));
+        }
+        return quota;
+    }
+
+    boolean remove(ServerConnection connection) {
+        return connections.remove(connection);
+    }
+
+    boolean allows(ClientIdentity client, String group, Authorizer.Operation operation) {
+        try {
+            return security.authorizer().allows(client, group, operation);
+        } catch (RuntimeException e) {
+            warn("the authorizer failed, so a request of client " + client + " is denied", e);
+            return false;
+        }
+    }
+
+    void requireOpen() {
+        if (closing.get()) {
+            throw new NotDone(
+                    NotDone.Reason.CLOSED,
+                    "the client server of " + host.identity().node() + " is closing");
+        }
+    }
+
+    void warn(String message, @Nullable Throwable cause) {
+        if (warnings.tryAcquire()) {
+            LOG.warn("{}: {}", host.identity().node(), message, cause);
+        } else {
+            LOG.debug("{}: {}", host.identity().node(), message, cause);
+        }
+    }
+
+    private void tick() {
+        List.copyOf(connections).forEach(connection -> connection.tick(TICK_MILLIS));
+        long now = System.nanoTime();
+        quotas.values().forEach(quota -> quota.expireSessions(now));
+        quotas.values().removeIf(ClientQuota::isUnused);
+    }
+
+    void close() {
+        if (closing.getAndSet(true)) {
+            return;
+        }
+        if (!loop.inLoop()) {
+            CompletableFuture<Boolean> drained = new CompletableFuture<>();
+            loop.execute(() -> drain(drained));
+            drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
+        }
+        loop.close(
+                () -> {
+                    if (listener != null) {
+                        var unused = listener.close();
+                    }
+                    List.copyOf(connections).forEach(ServerConnection::close);
+                });
+    }
+
+    private void drain(CompletableFuture<Boolean> drained) {
+        boolean busy = connections.stream().anyMatch(ServerConnection::isBusy);
+        // The last pause lets requests that are on their way receive a definite rejection.
+        loop.after(
+                DRAIN_POLL_NANOS,
+                () -> {
+                    if (busy) {
+                        drain(drained);
+                    } else {
+                        drained.complete(true);
+                    }
+                });
+    }
+}

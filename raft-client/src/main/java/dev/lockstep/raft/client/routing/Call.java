@@ -1,0 +1,96 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.SessionExpired;
+import java.util.Queue;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One call of the application, over all of its attempts. Confined to the event loop once started.
+ */
+final class Call {
+    private static final int OVERHEAD_BYTES = 256;
+    private static final long MIN_BACKOFF_NANOS = 4_000_000;
+    private static final int MAX_DOUBLINGS = 6;
+
+    final Request.ToGroup request;
+    final Consumer<Response> completion;
+    final long startNanos = System.nanoTime();
+
+    /** The position among the group's calls. */
+    long order;
+
+    /** The connection of the attempt in flight, if any. */
+    @Nullable Connection connection;
+
+    long requestId;
+    int failures;
+    int unknownOutcomes;
+    boolean mayHaveRun;
+    boolean done;
+    @Nullable RaftException lastFailure;
+
+    /** The replicas left to ask after one has compacted the events; null until then. */
+    @Nullable Queue<Address> otherReplicas;
+
+    Call(Request.ToGroup request, Consumer<Response> completion) {
+        this.request = request;
+        this.completion = completion;
+    }
+
+    static long weightBytes(Request request) {
+        return OVERHEAD_BYTES + request.dataBytes();
+    }
+
+    boolean isPlainProposal() {
+        return request instanceof Request.Propose;
+    }
+
+    boolean awaitsEvents() {
+        return request instanceof Request.NextEvents;
+    }
+
+    boolean isReadOnly() {
+        return awaitsEvents() || request instanceof Request.Read;
+    }
+
+    /** Returns the pause before the next attempt: exponential, with jitter. */
+    long backoffNanos() {
+        long nanos = MIN_BACKOFF_NANOS << Math.min(failures, MAX_DOUBLINGS);
+        if (lastFailure instanceof Overloaded overloaded) {
+            nanos =
+                    Math.max(
+                            MIN_BACKOFF_NANOS,
+                            Math.min(
+                                    overloaded.retryAfter().toNanos(),
+                                    MIN_BACKOFF_NANOS << MAX_DOUBLINGS));
+        }
+        return nanos + ThreadLocalRandom.current().nextLong(nanos / 2);
+    }
+
+    /** Converts the failure of the last attempt into that of the whole call. */
+    RaftException outcome(RaftException last) {
+        if (isReadOnly()) {
+            return last instanceof NotDone
+                    ? last
+                    : new NotDone(NotDone.Reason.NO_LEADER, last.getMessage());
+        }
+        if (mayHaveRun && last instanceof NotDone notDone) {
+            String message =
+                    "the request was sent and may have taken effect. Afterwards: "
+                            + last.getMessage();
+            return notDone.reason() == NotDone.Reason.SESSION_EXPIRED
+                    ? new SessionExpired(message)
+                    : new OutcomeUnknown(message);
+        }
+        return last;
+    }
+}

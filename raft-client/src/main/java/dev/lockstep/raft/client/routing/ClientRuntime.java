@@ -1,0 +1,235 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftSession;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Owns a client's threads and connections, and passes calls to its event loop. */
+public final class ClientRuntime {
+    static final Logger LOG = LoggerFactory.getLogger("dev.lockstep.raft.client.RaftClient");
+    private static final long TICK_MILLIS = 20;
+    private static final long DRAIN_MILLIS = 1000;
+    private static final long DRAIN_POLL_NANOS = 2_000_000;
+    private static final long MAX_PENDING_BYTES = 64 << 20;
+
+    private final ClientSettings settings;
+    private final NetworkLoop loop;
+    private final CallbackThread callbacks;
+    private final ExecutorService lookups =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-client-dns", true));
+    private final AtomicLong pendingBytes = new AtomicLong();
+    private boolean closed; // guarded by this
+
+    // Confined to the loop.
+    private final Map<String, GroupCalls> groups = new HashMap<>();
+    private final Map<Address, Connection> connections = new HashMap<>();
+    private final Set<RemoteSession> sessions = new HashSet<>();
+    private boolean stopped;
+
+    public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
+        this.settings = settings;
+        loop = new NetworkLoop("lockstep-client", settings.tls());
+        callbacks = new CallbackThread(loop, executor);
+        loop.every(TICK_MILLIS, this::tick);
+    }
+
+    public GroupClient group(GroupId id) {
+        return new RemoteGroup(id, this);
+    }
+
+    ClientSettings settings() {
+        return settings;
+    }
+
+    NetworkLoop loop() {
+        return loop;
+    }
+
+    Set<RemoteSession> sessions() {
+        return sessions;
+    }
+
+    <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {
+        return call(request, mapper, response -> {});
+    }
+
+    /**
+     * Starts a call of the application, from any thread.
+     *
+     * @param mapper converts a successful response, on the loop
+     * @param observer receives the outcome before the future does
+     */
+    <T> CompletableFuture<T> call(
+            Request.ToGroup request, Function<Response, T> mapper, Consumer<Response> observer) {
+        CompletableFuture<T> future = callbacks.newFuture();
+        Call call =
+                new Call(
+                        request,
+                        response -> {
+                            observer.accept(response);
+                            Runnable completion = completion(future, response, mapper);
+                            callbacks.submit(
+                                    () -> {
+                                        pendingBytes.addAndGet(-Call.weightBytes(request));
+                                        completion.run();
+                                    });
+                        });
+        NotDone refusal = submit(call);
+        if (refusal != null) {
+            observer.accept(new Response.Failure(refusal));
+            future.completeExceptionally(refusal);
+        } else if (call.awaitsEvents()) {
+            var unused =
+                    future.whenComplete(
+                            (page, cause) -> {
+                                if (!(cause == null || cause instanceof RaftException)) {
+                                    loop.execute(
+                                            () ->
+                                                    callsOf(request)
+                                                            .fail(
+                                                                    call,
+                                                                    new NotDone(
+                                                                            NotDone.Reason.CLOSED,
+                                                                            "the call was cancelled")));
+                                }
+                            });
+        }
+        return future;
+    }
+
+    private static <T> Runnable completion(
+            CompletableFuture<T> future, Response response, Function<Response, T> mapper) {
+        if (response instanceof Response.Failure failure) {
+            return () -> future.completeExceptionally(failure.cause());
+        }
+        try {
+            T value = mapper.apply(response);
+            return () -> {
+                if (!future.complete(value) && value instanceof RaftSession session) {
+                    session.close(); // the caller gave up, so it has no owner
+                }
+            };
+        } catch (ClassCastException e) {
+            return () ->
+                    future.completeExceptionally(
+                            new OutcomeUnknown(
+                                    "the host sent the wrong type of response: " + e.getMessage()));
+        }
+    }
+
+    private synchronized @Nullable NotDone submit(Call call) {
+        if (closed) {
+            return closedFailure();
+        }
+        if (!call.awaitsEvents() && pendingBytes.get() >= MAX_PENDING_BYTES) {
+            return new Overloaded(
+                    "this client has 64 MiB of pending requests; nothing was done. Wait for some to complete",
+                    Duration.ofMillis(100));
+        }
+        pendingBytes.addAndGet(Call.weightBytes(call.request));
+        loop.execute(() -> start(call));
+        return null;
+    }
+
+    /** Starts a call regardless of the limit on pending requests. Call this on the loop. */
+    void start(Call call) {
+        if (!stopped) {
+            callsOf(call.request).start(call);
+        }
+    }
+
+    private GroupCalls callsOf(Request.ToGroup request) {
+        return groups.computeIfAbsent(request.group(), name -> new GroupCalls(name, this));
+    }
+
+    /** Returns a connection that is open or opening. */
+    Connection connection(Address address) {
+        Connection connection = connections.get(address);
+        if (connection == null || connection.isClosed()) {
+            connection = new Connection(address, settings, loop);
+            connections.put(address, connection);
+            lookups.execute(connection::open);
+        }
+        return connection;
+    }
+
+    /** Returns the members of all groups, which outlast the seeds. */
+    List<Address> knownHosts() {
+        return groups.values().stream()
+                .flatMap(group -> group.members().stream())
+                .distinct()
+                .toList();
+    }
+
+    private void tick() {
+        if (stopped) {
+            return;
+        }
+        List.copyOf(connections.values()).forEach(connection -> connection.tick(TICK_MILLIS));
+        connections.values().removeIf(Connection::isClosed);
+        groups.values().forEach(group -> group.tick(TICK_MILLIS));
+        long now = System.nanoTime();
+        sessions.forEach(session -> session.keepAliveIfDue(now));
+        callbacks.tick(TICK_MILLIS);
+    }
+
+    public void close() {
+        synchronized (this) {
+            if (closed) {
+                return;
+            }
+            closed = true;
+        }
+        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        loop.execute(() -> drain(drained));
+        drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
+        loop.close(
+                () -> {
+                    stopped = true;
+                    groups.values().forEach(group -> group.refused(closedFailure()));
+                    List.copyOf(connections.values())
+                            .forEach(connection -> connection.close("the client is closed"));
+                    lookups.shutdownNow();
+                    callbacks.close();
+                });
+    }
+
+    private void drain(CompletableFuture<Boolean> drained) {
+        sessions.forEach(RemoteSession::close);
+        if (sessions.isEmpty() && groups.values().stream().noneMatch(GroupCalls::isBusy)) {
+            drained.complete(true);
+        } else {
+            loop.after(DRAIN_POLL_NANOS, () -> drain(drained));
+        }
+    }
+
+    private static NotDone closedFailure() {
+        return new NotDone(NotDone.Reason.CLOSED, "the client is closed");
+    }
+}

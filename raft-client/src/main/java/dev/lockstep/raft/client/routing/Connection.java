@@ -1,0 +1,282 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.transport.netty.CertificateNaming;
+import dev.lockstep.raft.transport.netty.platform.SocketBackend;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.cert.X509Certificate;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/** The client's end of one connection. It is never reopened. Runs on the event loop. */
+final class Connection extends FrameHandler {
+    private static final long PING_MILLIS = 500;
+    private static final long SILENCE_MILLIS = 5000;
+    private static final long UNUSED_MILLIS = 30_000;
+    private static final int MAX_UNSENT_BYTES = 1 << 20;
+
+    private final Address address;
+    private final ClientSettings settings;
+    private final NetworkLoop loop;
+    private final Map<Long, Consumer<Response>> pending = new LinkedHashMap<>();
+    private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
+    private Response.@Nullable Welcome welcome;
+    private boolean ready;
+    private boolean closed;
+    private long lastId;
+    private long silentMillis;
+    private long sincePingMillis;
+    private long unusedMillis;
+    private long unsentBytes;
+
+    Connection(Address address, ClientSettings settings, NetworkLoop loop) {
+        this.address = address;
+        this.settings = settings;
+        this.loop = loop;
+    }
+
+    Address address() {
+        return address;
+    }
+
+    boolean isReady() {
+        return ready;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    boolean isWritable() {
+        return !closed && unsentBytes < 16L * MAX_UNSENT_BYTES;
+    }
+
+    int maxRequestBytes() {
+        return welcome == null ? 0 : welcome.maxRequestBytes();
+    }
+
+    /** Resolves the address, which may block, and then connects on the loop. */
+    void open() {
+        try {
+            InetSocketAddress resolved = address.resolve();
+            loop.execute(() -> connect(resolved));
+        } catch (IOException e) {
+            loop.execute(() -> close(e.toString()));
+        }
+    }
+
+    private void connect(InetSocketAddress resolved) {
+        ClientPortTls tls = settings.tls();
+        if (tls == null && !settings.plaintext() && !resolved.getAddress().isLoopbackAddress()) {
+            refuse("it is not a loopback address. Set tls or, on a trusted network, plaintext");
+        }
+        if (closed) {
+            return;
+        }
+        var unused =
+                SocketBackend.client(MAX_UNSENT_BYTES)
+                        .group(loop.group())
+                        .handler(
+                                new ChannelInitializer<Channel>() {
+                                    @Override
+                                    protected void initChannel(Channel channel) {
+                                        if (tls != null) {
+                                            channel.pipeline()
+                                                    .addLast(tls.handler(channel, loop.tlsWork()));
+                                        }
+                                        channel.pipeline().addLast(Connection.this);
+                                    }
+                                })
+                        .connect(resolved)
+                        .addListener(
+                                connected -> {
+                                    if (!connected.isSuccess()) {
+                                        close(String.valueOf(connected.cause().getMessage()));
+                                    }
+                                });
+    }
+
+    /**
+     * Sends a request and returns its ID. The handler runs once, later, unless the request is
+     * withdrawn.
+     */
+    long send(Request request, Consumer<Response> handler) {
+        assert !closed : "sending on the closed connection to " + address;
+        long id = ++lastId;
+        unusedMillis = 0;
+        pending.put(id, handler);
+        if (ready) {
+            write(id, request);
+        } else {
+            beforeHandshake.put(id, request);
+        }
+        return id;
+    }
+
+    /** Stops waiting for a response. */
+    void withdraw(long id, boolean cancelOnHost) {
+        pending.remove(id);
+        if (beforeHandshake.remove(id) == null && cancelOnHost) {
+            write(id, new Request.Cancel());
+        }
+    }
+
+    @Override
+    protected void unsentChanged(int deltaBytes) {
+        unsentBytes += deltaBytes;
+    }
+
+    @Override
+    protected int maxFrameBytes() {
+        return HEADROOM_BYTES + (ready ? MAX_RESPONSE_BYTES : 0);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
+        silentMillis = 0;
+        super.channelRead(context, bytes);
+    }
+
+    @Override
+    protected void received(long id, ByteBuf body) throws IOException {
+        Response response = Response.read(body);
+        if (ready) {
+            Consumer<Response> handler = pending.remove(id);
+            if (handler != null) {
+                handler.accept(response);
+            }
+        } else if (response instanceof Response.Welcome first) {
+            greet(first);
+        } else if (response instanceof Response.Failure refusal) {
+            fail(refusal.cause());
+        } else if (welcome == null) {
+            refuse("it sent no handshake");
+        } else {
+            ready = true;
+            beforeHandshake.forEach(this::write);
+            beforeHandshake.clear();
+        }
+    }
+
+    /** Verifies the host before it sees the token. */
+    private void greet(Response.Welcome host) throws IOException {
+        if (!host.cluster().equals(settings.cluster())) {
+            refuse(
+                    "it belongs to cluster "
+                            + host.cluster()
+                            + ", not "
+                            + settings.cluster()
+                            + ". Check the seeds");
+        } else if (VERSION < host.minVersion() || VERSION > host.maxVersion()) {
+            refuse(
+                    "it supports protocol versions "
+                            + host.minVersion()
+                            + " to "
+                            + host.maxVersion()
+                            + ", not "
+                            + VERSION
+                            + ". Upgrade the older side");
+        } else if (!isCertified(host)) {
+            refuse("its certificate names neither node " + host.node() + " nor " + address.host());
+        } else {
+            welcome = host;
+            write(0, settings.hello());
+        }
+    }
+
+    private boolean isCertified(Response.Welcome host) throws IOException {
+        ClientPortTls tls = settings.tls();
+        if (tls == null) {
+            return true;
+        }
+        X509Certificate shown = certificates().get(0);
+        return tls.options().naming().isOf(shown, host.cluster(), host.node())
+                || CertificateNaming.names(shown).contains("DNS:" + address.host());
+    }
+
+    void tick(long elapsedMillis) {
+        silentMillis += elapsedMillis;
+        sincePingMillis += elapsedMillis;
+        unusedMillis += elapsedMillis;
+        if (silentMillis >= SILENCE_MILLIS) {
+            close(
+                    "no response for "
+                            + SILENCE_MILLIS
+                            + " ms"
+                            + (ready
+                                    ? ""
+                                    : ". Check that this is a client port, and that both ends or neither use TLS"));
+        } else if (unusedMillis >= UNUSED_MILLIS && pending.isEmpty()) {
+            close("it is unused");
+        } else if (ready && sincePingMillis >= PING_MILLIS) {
+            sincePingMillis = 0;
+            write(0, new Request.Ping());
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (!ready && cause.getCause() instanceof SSLException tls) {
+            refuse(
+                    "the TLS handshake failed: "
+                            + tls.getMessage()
+                            + (tls.getCause() == null
+                                    ? ""
+                                    : " (" + tls.getCause().getMessage() + ")")
+                            + ". Check the certificates and trusted CAs of both ends");
+        } else {
+            close(cause.toString());
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) throws Exception {
+        super.channelInactive(context);
+        close("the host closed it");
+    }
+
+    private void refuse(String reason) {
+        fail(new NotDone(NotDone.Reason.REFUSED, "cannot use " + address + ": " + reason));
+    }
+
+    void close(String reason) {
+        String message = "the connection to " + address + " failed: " + reason;
+        fail(
+                ready
+                        ? new OutcomeUnknown(message + "; commands in flight may have taken effect")
+                        : new NotDone(NotDone.Reason.NO_LEADER, message));
+    }
+
+    private void fail(RaftException cause) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        ClientRuntime.LOG.debug("{}", cause.getMessage());
+        disconnect();
+        for (Long id : List.copyOf(pending.keySet())) {
+            Consumer<Response> handler =
+                    pending.remove(id); // an earlier handler may have withdrawn it
+            if (handler != null) {
+                handler.accept(new Response.Failure(cause));
+            }
+        }
+    }
+}

@@ -1,0 +1,341 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.model.SessionExpired;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.ArrayDeque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Sends one group's calls, and retries them until their deadline. Runs on the event loop. */
+final class GroupCalls implements Router.Listener {
+    private static final int WINDOW_REQUESTS = 2048;
+    private static final int WINDOW_BYTES = 8 << 20;
+
+    /** How long proposals on a host that has lost contact may hold up later ones. */
+    private static final long ABANDON_MILLIS = 1000;
+
+    /** A host retries session commands itself, so an unknown outcome that it repeats is final. */
+    private static final int MAX_UNKNOWN_OUTCOMES = 3;
+
+    private final String group;
+    private final ClientRuntime client;
+    private final Router router;
+    private final ProposalOrder proposals = new ProposalOrder();
+
+    /** The calls that have a deadline, oldest first. */
+    private final Set<Call> timed = new LinkedHashSet<>();
+
+    private final Set<Call> awaitingEvents = new LinkedHashSet<>();
+
+    /** The calls, other than plain proposals, that are ready to be sent. */
+    private final Set<Call> waiting = new LinkedHashSet<>();
+
+    private long lastOrder;
+    private int inFlight;
+    private long inFlightBytes;
+    private long strandedMillis;
+    private long sinceRecallMillis;
+
+    GroupCalls(String group, ClientRuntime client) {
+        this.group = group;
+        this.client = client;
+        router = new Router(group, client, this);
+    }
+
+    Set<Address> members() {
+        return router.members();
+    }
+
+    /** Returns whether a call with a deadline is pending and has a host to go to. */
+    boolean isBusy() {
+        return !timed.isEmpty() && router.target() != null;
+    }
+
+    void start(Call call) {
+        call.order = ++lastOrder;
+        (call.awaitsEvents() ? awaitingEvents : timed).add(call);
+        if (call.isPlainProposal()) {
+            proposals.add(call);
+        } else {
+            waiting.add(call);
+        }
+        if (lastOrder == 1) {
+            router.tick(0);
+        }
+        sendWaiting();
+    }
+
+    private void sendWaiting() {
+        Connection target = router.target();
+        while (target != null
+                && target.isWritable()
+                && inFlight < WINDOW_REQUESTS
+                && inFlightBytes < WINDOW_BYTES) {
+            Call proposal = proposals.next(target);
+            if (proposal == null && waiting.isEmpty()) {
+                return;
+            }
+            if (proposal != null) {
+                sendChecked(proposal, target);
+            }
+            if (!waiting.isEmpty()) {
+                Call call = waiting.iterator().next();
+                waiting.remove(call);
+                sendChecked(call, target);
+            }
+        }
+    }
+
+    private void sendChecked(Call call, Connection target) {
+        if (call.request.dataBytes() > target.maxRequestBytes()) {
+            fail(
+                    call,
+                    new NotDone(
+                            NotDone.Reason.TOO_LARGE,
+                            "the payload of "
+                                    + call.request.dataBytes()
+                                    + " bytes exceeds the host's limit of "
+                                    + target.maxRequestBytes()
+                                    + " bytes (maxRequestBytes)"));
+        } else if (!(call.request instanceof Request.Propose proposal)) {
+            send(call, call.request, target);
+        } else if (proposals.isOvertaken(call)) {
+            fail(call, Objects.requireNonNull(call.lastFailure));
+        } else {
+            send(call, new Request.Propose(group, proposals.sent(), proposal.command()), target);
+        }
+    }
+
+    private void send(Call call, Request request, Connection connection) {
+        if (!call.awaitsEvents()) {
+            inFlight++;
+            inFlightBytes += request.dataBytes();
+        }
+        call.connection = connection;
+        call.requestId =
+                connection.send(
+                        request,
+                        response -> {
+                            attemptEnded(call);
+                            if (response instanceof Response.Failure failure) {
+                                attemptFailed(call, failure, connection);
+                            } else {
+                                if (call.isPlainProposal()) {
+                                    proposals.succeeded(call);
+                                }
+                                finish(call, response);
+                            }
+                            sendWaiting();
+                        });
+    }
+
+    private void attemptEnded(Call call) {
+        call.connection = null;
+        if (!call.awaitsEvents()) {
+            inFlight--;
+            inFlightBytes -= call.request.dataBytes();
+        }
+        if (call.isPlainProposal()) {
+            proposals.attemptEnded();
+        }
+    }
+
+    private void attemptFailed(Call call, Response.Failure failure, Connection connection) {
+        RaftException cause = failure.cause();
+        if (call.otherReplicas == null) {
+            call.lastFailure = cause;
+            if (cause instanceof EventsCompacted) {
+                call.otherReplicas = new ArrayDeque<>(router.members());
+                call.otherReplicas.remove(connection.address());
+            }
+        }
+        if (call.otherReplicas != null) {
+            askOtherReplica(call, call.otherReplicas.poll());
+            return;
+        }
+        boolean retry = failure.isRetryable();
+        if (cause.mayHaveTakenEffect()) {
+            call.mayHaveRun = true;
+            call.unknownOutcomes += connection.isClosed() ? 0 : 1;
+            retry =
+                    !call.isPlainProposal()
+                            && !(cause instanceof SessionExpired)
+                            && call.unknownOutcomes < MAX_UNKNOWN_OUTCOMES;
+        }
+        if (connection.isClosed() || (retry && !(cause instanceof Overloaded))) {
+            router.suspect();
+        }
+        if (!retry) {
+            fail(call, cause);
+        } else if (call.isPlainProposal()) {
+            proposals.retry(call);
+        } else {
+            client.loop()
+                    .after(
+                            call.backoffNanos(),
+                            () -> {
+                                if (!call.done) {
+                                    waiting.add(call);
+                                    sendWaiting();
+                                }
+                            });
+        }
+        call.failures++;
+    }
+
+    /** Replicas retain different events: one that has restarted may have none. */
+    private void askOtherReplica(Call call, @Nullable Address replica) {
+        if (replica != null && call.request instanceof Request.NextEvents events) {
+            send(
+                    call,
+                    new Request.NextEvents(group, events.prefix(), events.afterIndex(), true),
+                    client.connection(replica));
+        } else {
+            fail(call, Objects.requireNonNull(call.lastFailure));
+        }
+    }
+
+    private void withdraw(Call call) {
+        if (call.connection != null) {
+            call.connection.withdraw(call.requestId, call.awaitsEvents());
+            call.mayHaveRun = true;
+            attemptEnded(call);
+        }
+    }
+
+    /**
+     * Ends a call in any state. The failure becomes an unknown outcome if an attempt may have run.
+     */
+    void fail(Call call, RaftException cause) {
+        if (!call.done) {
+            withdraw(call);
+            waiting.remove(call);
+            proposals.remove(call);
+            finish(call, new Response.Failure(call.outcome(cause)));
+        }
+    }
+
+    private void finish(Call call, Response response) {
+        call.done = true;
+        (call.awaitsEvents() ? awaitingEvents : timed).remove(call);
+        call.completion.accept(response);
+    }
+
+    private List<Call> all() {
+        return Stream.concat(timed.stream(), awaitingEvents.stream()).toList();
+    }
+
+    @Override
+    public void targetChanged() {
+        for (Call call : all()) {
+            if (call.connection != null
+                    && !call.connection.equals(router.target())
+                    && !call.isPlainProposal()) {
+                resend(call);
+            }
+        }
+        sendWaiting();
+    }
+
+    @Override
+    public void refused(RaftException cause) {
+        all().forEach(call -> fail(call, cause));
+    }
+
+    void tick(long elapsedMillis) {
+        long expiredNanos = System.nanoTime() - client.settings().timeout().toNanos();
+        timed.stream()
+                .takeWhile(call -> call.startNanos - expiredNanos <= 0)
+                .toList()
+                .forEach(call -> fail(call, timeout(call)));
+        router.tick(elapsedMillis);
+        abandonStranded(elapsedMillis);
+        recallDiverted(elapsedMillis);
+        sendWaiting();
+    }
+
+    private NotDone timeout(Call call) {
+        RaftException last = call.lastFailure;
+        String message =
+                "a request to group "
+                        + group
+                        + " timed out after "
+                        + client.settings().timeout().toMillis()
+                        + " ms: "
+                        + router.diagnosis()
+                        + (last == null ? "" : ". Last failure: " + last.getMessage());
+        if (last instanceof Overloaded overloaded) {
+            return new Overloaded(message, overloaded.retryAfter());
+        }
+        if (call.connection != null
+                && call.request instanceof Request.Read read
+                && read.level() instanceof ReadLevel.Sequential) {
+            return new NotDone(NotDone.Reason.BEHIND, message);
+        }
+        // CLOSED and HALTED describe one host, and would tell the caller that this client is
+        // unusable.
+        boolean diskFull =
+                last instanceof NotDone notDone && notDone.reason() == NotDone.Reason.DISK_FULL;
+        return new NotDone(diskFull ? NotDone.Reason.DISK_FULL : NotDone.Reason.NO_LEADER, message);
+    }
+
+    private void abandonStranded(long elapsedMillis) {
+        Connection busy = proposals.busyConnection();
+        Connection target = router.target();
+        if (busy == null || target == null || busy.equals(target) || !router.isCurrent(target)) {
+            strandedMillis = 0;
+            return;
+        }
+        router.probe(busy.address());
+        strandedMillis += elapsedMillis;
+        if (strandedMillis >= ABANDON_MILLIS && !router.isCurrent(busy)) {
+            RaftException cause =
+                    new OutcomeUnknown(
+                            busy.address()
+                                    + " lost contact with group "
+                                    + group
+                                    + " while the command was in flight; it may have taken effect");
+            timed.stream()
+                    .filter(call -> call.isPlainProposal() && call.connection != null)
+                    .toList()
+                    .forEach(call -> fail(call, cause));
+        }
+    }
+
+    /** Takes back the calls that wait for events on another replica, if that has lost contact. */
+    private void recallDiverted(long elapsedMillis) {
+        sinceRecallMillis += elapsedMillis;
+        if (sinceRecallMillis < ABANDON_MILLIS) {
+            return;
+        }
+        sinceRecallMillis = 0;
+        for (Call call : awaitingEvents) {
+            if (call.otherReplicas != null
+                    && call.connection != null
+                    && call.connection.isReady()) {
+                router.probe(call.connection.address());
+                if (!router.isCurrent(call.connection)) {
+                    resend(call);
+                }
+            }
+        }
+    }
+
+    private void resend(Call call) {
+        withdraw(call);
+        call.otherReplicas = null;
+        waiting.add(call);
+    }
+}

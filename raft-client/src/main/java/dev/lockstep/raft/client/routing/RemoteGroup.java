@@ -1,0 +1,93 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.security.SecureRandom;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/** Turns the calls of a group's API into requests. */
+record RemoteGroup(GroupId id, ClientRuntime client) implements GroupClient {
+    /** A session's nonce is what keeps other clients out of it. */
+    private static final SecureRandom NONCES = new SecureRandom();
+
+    private static Stamped stamped(Response response) {
+        return ((Response.Result) response).value();
+    }
+
+    static Payload answer(Response response) {
+        return stamped(response).answer();
+    }
+
+    @Override
+    public CompletableFuture<Payload> propose(Payload command) {
+        return client.call(proposal(command), RemoteGroup::answer);
+    }
+
+    @Override
+    public CompletableFuture<Stamped> proposeStamped(Payload command) {
+        return client.call(proposal(command), RemoteGroup::stamped);
+    }
+
+    @Override
+    public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
+        return client.call(query(query, level), RemoteGroup::answer);
+    }
+
+    @Override
+    public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
+        return client.call(query(query, level), RemoteGroup::stamped);
+    }
+
+    @Override
+    public CompletableFuture<RaftSession> openSession() {
+        return client.call(
+                new Request.OpenSession(id.name(), NONCES.nextLong()),
+                response -> {
+                    RemoteSession session =
+                            new RemoteSession(id.name(), (Response.Session) response, client);
+                    client.sessions().add(session);
+                    return session;
+                });
+    }
+
+    @Override
+    public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
+        Objects.requireNonNull(command.session(), "session");
+        return client.call(new Request.ProposeOnce(id.name(), command), RemoteGroup::answer);
+    }
+
+    @Override
+    public CompletableFuture<EventPage> nextEvents(String topicPrefix, long afterIndex) {
+        if (afterIndex < 0 && afterIndex != EventPage.NOW) {
+            throw new IllegalArgumentException(
+                    "afterIndex must be NOW or at least 0: " + afterIndex);
+        }
+        return client.call(
+                new Request.NextEvents(
+                        id.name(),
+                        Objects.requireNonNull(topicPrefix, "topicPrefix"),
+                        afterIndex,
+                        false),
+                response -> ((Response.Events) response).page());
+    }
+
+    private Request.Propose proposal(Payload command) {
+        return new Request.Propose(id.name(), 0, Objects.requireNonNull(command, "command"));
+    }
+
+    private Request.Read query(Payload query, ReadLevel level) {
+        return new Request.Read(
+                id.name(),
+                Objects.requireNonNull(level, "level"),
+                Objects.requireNonNull(query, "query"));
+    }
+}

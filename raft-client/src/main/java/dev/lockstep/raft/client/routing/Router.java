@@ -1,0 +1,185 @@
+package dev.lockstep.raft.client.routing;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftException;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the host for one group's requests. While that host leads and responds, only it is probed.
+ * Otherwise all known hosts are, and the best wins: the leader of the latest term, else a follower
+ * (which forwards), else a leaderless replica (which serves local reads). Runs on the event loop.
+ */
+final class Router {
+    private static final long MIN_PROBE_MILLIS = 20;
+    private static final long MAX_PROBE_MILLIS = 320;
+
+    /** Receives the router's decisions. */
+    interface Listener {
+        void targetChanged();
+
+        /** Reports that every known host has refused this client. */
+        void refused(RaftException cause);
+    }
+
+    private final String group;
+    private final ClientRuntime client;
+    private final Listener listener;
+    private final Map<Connection, Response.View> views = new HashMap<>();
+    private final Set<Address> probing = new HashSet<>();
+    private final Map<Address, RaftException> problems = new LinkedHashMap<>();
+    private final Set<Address> members = new LinkedHashSet<>();
+    private @Nullable Connection target;
+    private long intervalMillis = MIN_PROBE_MILLIS;
+    private long waitMillis;
+
+    Router(String group, ClientRuntime client, Listener listener) {
+        this.group = group;
+        this.client = client;
+        this.listener = listener;
+    }
+
+    @Nullable Connection target() {
+        return target == null || target.isClosed() ? null : target;
+    }
+
+    Set<Address> members() {
+        return members;
+    }
+
+    /** Returns whether a host was last seen following the target's leader, or a later one. */
+    boolean isCurrent(Connection connection) {
+        Response.View view = views.get(connection);
+        Response.View best = views.get(target);
+        return view != null && view.hasLeader() && (best == null || view.term() >= best.term());
+    }
+
+    /** Explains why requests get no response. */
+    String diagnosis() {
+        Connection current = target();
+        if (current != null) {
+            return "the host in use is " + current.address();
+        }
+        return problems.isEmpty()
+                ? "none of "
+                        + candidates()
+                        + " has responded. Check that they are client ports, and that both ends or neither use TLS"
+                : String.join(
+                        "; ", problems.values().stream().map(RaftException::getMessage).toList());
+    }
+
+    /** Probes at the next tick, because a request has failed. */
+    void suspect() {
+        waitMillis = 0;
+    }
+
+    void tick(long elapsedMillis) {
+        waitMillis -= elapsedMillis;
+        if (waitMillis > 0) {
+            return;
+        }
+        views.keySet().removeIf(Connection::isClosed);
+        Connection current = target();
+        if (current != null && leads(current) && !probing.contains(current.address())) {
+            intervalMillis = MIN_PROBE_MILLIS;
+            waitMillis = MAX_PROBE_MILLIS;
+            probe(current.address());
+        } else {
+            waitMillis = intervalMillis + ThreadLocalRandom.current().nextLong(intervalMillis / 2);
+            intervalMillis = Math.min(2 * intervalMillis, MAX_PROBE_MILLIS);
+            Set<Address> candidates = candidates();
+            problems.keySet().retainAll(candidates);
+            candidates.forEach(this::probe);
+        }
+    }
+
+    private boolean leads(Connection connection) {
+        Response.View view = views.get(connection);
+        return view != null && view.state() == Response.View.LEADER;
+    }
+
+    private Set<Address> candidates() {
+        Set<Address> all = new LinkedHashSet<>(members);
+        all.addAll(client.settings().seeds());
+        Connection current = target();
+        if (current == null) {
+            all.addAll(client.knownHosts());
+        } else {
+            all.add(current.address());
+        }
+        return all;
+    }
+
+    void probe(Address address) {
+        if (probing.add(address)) {
+            Connection connection = client.connection(address);
+            connection.send(
+                    new Request.Describe(group),
+                    response -> {
+                        probing.remove(address);
+                        if (response instanceof Response.View view) {
+                            described(connection, view);
+                        } else {
+                            unusable(connection, ((Response.Failure) response).cause());
+                        }
+                    });
+        }
+    }
+
+    private void described(Connection connection, Response.View view) {
+        for (Address member : view.members()) {
+            if (members.add(member) && view.state() != Response.View.LEADER) {
+                probe(member);
+            }
+        }
+        if (view.state() == Response.View.UNUSABLE) {
+            unusable(
+                    connection,
+                    new NotDone(
+                            NotDone.Reason.NO_LEADER,
+                            "the replica at "
+                                    + connection.address()
+                                    + " is a witness, has halted or is not a member"));
+            return;
+        }
+        problems.remove(connection.address());
+        Response.View best = views.get(target());
+        views.put(connection, view);
+        if (connection.equals(target)) {
+            if (leads(connection)) {
+                members.retainAll(view.members());
+            } else if (best != null && best.state() != view.state()) {
+                suspect();
+            }
+        } else if (best == null || view.isBetterThan(best)) {
+            target = connection;
+            listener.targetChanged();
+        }
+    }
+
+    private void unusable(Connection connection, RaftException cause) {
+        views.remove(connection);
+        problems.put(connection.address(), cause);
+        if (connection.equals(target)) {
+            target = null;
+            suspect();
+        }
+        if (target() == null
+                && candidates().stream()
+                        .allMatch(
+                                each ->
+                                        problems.get(each) instanceof NotDone notDone
+                                                && notDone.reason() == NotDone.Reason.REFUSED)) {
+            listener.refused(cause);
+        }
+    }
+}

@@ -1,0 +1,146 @@
+package dev.lockstep.raft.client.wire;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/** Splits a connection into checksummed frames, and batches its writes. Runs on the event loop. */
+public abstract class FrameHandler extends ByteToMessageDecoder {
+    /** The protocol version. */
+    public static final int VERSION = 1;
+
+    /** The largest handshake frame, and the allowance for everything but data in later frames. */
+    public static final int HEADROOM_BYTES = 32 << 10;
+
+    /** The most application data in one response. */
+    public static final int MAX_RESPONSE_BYTES = 256 << 20;
+
+    private static final int HEADER_BYTES = 8;
+    private static final int BATCH_BYTES = 64 << 10;
+
+    private final CRC32C crc = new CRC32C();
+    private @Nullable Channel channel;
+    private @Nullable ByteBuf batch;
+
+    /** Returns the largest frame that the other end may send now. */
+    protected abstract int maxFrameBytes();
+
+    /** Handles a frame. The buffer is valid only during the call. */
+    protected abstract void received(long id, ByteBuf body) throws IOException;
+
+    /** Reports a change in the number of bytes that wait for the socket. */
+    protected void unsentChanged(int deltaBytes) {}
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        channel = context.channel();
+    }
+
+    @Override
+    protected final void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out)
+            throws IOException {
+        while (channel != null && in.readableBytes() >= HEADER_BYTES) {
+            int length = in.getInt(in.readerIndex());
+            if (length <= Long.BYTES || length > maxFrameBytes()) {
+                throw new IOException(
+                        "received an invalid frame length, "
+                                + length
+                                + "; check the port, and that both ends or neither use TLS");
+            }
+            if (in.readableBytes() - HEADER_BYTES < length) {
+                return;
+            }
+            int expected = in.skipBytes(Integer.BYTES).readInt();
+            if (checksum(in, in.readerIndex(), length) != expected) {
+                throw new IOException("received a corrupt frame");
+            }
+            ByteBuf frame = in.readSlice(length);
+            received(frame.readLong(), frame);
+        }
+        if (channel == null) {
+            in.skipBytes(in.readableBytes());
+        }
+    }
+
+    /** Queues a frame, which is flushed with all others that the current task produces. */
+    protected final void write(long id, Body body) {
+        if (channel == null) {
+            return;
+        }
+        ByteBuf out = batch;
+        if (out == null) {
+            channel.eventLoop().execute(this::flush);
+            out = channel.alloc().ioBuffer();
+            batch = out;
+        }
+        int start = out.writerIndex();
+        body.writeTo(out.writeZero(HEADER_BYTES).writeLong(id));
+        int length = out.writerIndex() - start - HEADER_BYTES;
+        out.setInt(start, length)
+                .setInt(start + Integer.BYTES, checksum(out, start + HEADER_BYTES, length));
+        if (out.readableBytes() >= BATCH_BYTES) {
+            flush();
+        }
+    }
+
+    private int checksum(ByteBuf buffer, int from, int length) {
+        crc.reset();
+        crc.update(buffer.nioBuffer(from, length));
+        return (int) crc.getValue();
+    }
+
+    private void flush() {
+        ByteBuf out = batch;
+        Channel target = channel;
+        if (out == null || target == null) {
+            return;
+        }
+        batch = null;
+        int bytes = out.readableBytes();
+        unsentChanged(bytes);
+        var unused =
+                target.writeAndFlush(out)
+                        .addListener(
+                                written -> {
+                                    unsentChanged(-bytes);
+                                    if (!written
+                                            .isSuccess()) { // a later task, so that write() never
+                                                            // calls back into its caller
+                                        target.eventLoop()
+                                                .execute(
+                                                        () ->
+                                                                target.pipeline()
+                                                                        .fireExceptionCaught(
+                                                                                written.cause()));
+                                    }
+                                });
+    }
+
+    /** Flushes and closes the connection. No frame is read or written afterwards. */
+    protected final void disconnect() {
+        flush();
+        Channel closing = channel;
+        channel = null;
+        if (closing != null) {
+            var unused = closing.close();
+        }
+    }
+
+    /** Returns the other end's verified certificate chain, leaf first. Requires TLS. */
+    protected final List<X509Certificate> certificates() throws SSLPeerUnverifiedException {
+        SslHandler tls = Objects.requireNonNull(channel).pipeline().get(SslHandler.class);
+        return Stream.of(tls.engine().getSession().getPeerCertificates())
+                .map(X509Certificate.class::cast)
+                .toList();
+    }
+}

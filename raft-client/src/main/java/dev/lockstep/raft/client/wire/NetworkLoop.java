@@ -1,0 +1,131 @@
+package dev.lockstep.raft.client.wire;
+
+import dev.lockstep.raft.transport.netty.platform.SocketBackend;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One event loop, and threads for the work that must not block it. */
+public final class NetworkLoop implements Executor {
+    private static final Logger LOG = LoggerFactory.getLogger(NetworkLoop.class);
+    private static final int TASKS_PER_BATCH = 1024;
+    private static final long TLS_QUIET_MILLIS = 50;
+    private static final long CLOSE_MILLIS = 5000;
+
+    private final String name;
+    private final EventLoopGroup group;
+    private final ScheduledExecutorService tlsWork;
+    private final boolean usesTls;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+
+    /** Creates the loop, and reloads {@code tls} periodically. */
+    public NetworkLoop(String name, @Nullable ClientPortTls tls) {
+        this.name = name;
+        group = SocketBackend.newLoop(new DefaultThreadFactory(name, true), this::failed);
+        tlsWork =
+                Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
+        usesTls = tls != null;
+        if (tls != null) {
+            long millis = tls.options().reloadInterval().toMillis();
+            var unused =
+                    tlsWork.scheduleWithFixedDelay(
+                            tls::reload, millis, millis, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    public EventLoopGroup group() {
+        return group;
+    }
+
+    public Executor tlsWork() {
+        return tlsWork;
+    }
+
+    public boolean inLoop() {
+        return group.next().inEventLoop();
+    }
+
+    /** Runs tasks in order and in batches, so that they share a flush. Drops them once closed. */
+    @Override
+    public void execute(Runnable task) {
+        tasks.add(task);
+        schedule();
+    }
+
+    private void schedule() {
+        if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
+            try {
+                group.execute(this::drain);
+            } catch (RejectedExecutionException e) {
+                LOG.debug("{} is closed and drops a task", name, e);
+                tasks.clear();
+                scheduled.set(false);
+            }
+        }
+    }
+
+    private void drain() {
+        for (int i = 0; i < TASKS_PER_BATCH && !tasks.isEmpty(); i++) {
+            run(tasks.remove());
+        }
+        scheduled.set(false);
+        if (!tasks.isEmpty()) {
+            schedule();
+        }
+    }
+
+    private void run(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            failed(e);
+        }
+    }
+
+    private void failed(Throwable cause) {
+        LOG.error("{}: a network task failed", name, cause);
+    }
+
+    /** Runs a task later, unless the loop has closed. Call this on the loop. */
+    public void after(long delayNanos, Runnable task) {
+        var unused = group.schedule(() -> run(task), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    /**
+     * Runs a task periodically. A pause of the process delays the runs instead of bunching them.
+     */
+    public void every(long millis, Runnable task) {
+        var unused =
+                group.scheduleWithFixedDelay(
+                        () -> run(task), millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Runs a last task, and stops the threads. Waits for that unless called on the loop. */
+    public void close(Runnable last) {
+        execute(
+                () -> {
+                    run(last);
+                    tlsWork.shutdownNow();
+                    var unused =
+                            group.shutdownGracefully(
+                                    usesTls ? TLS_QUIET_MILLIS : 0,
+                                    CLOSE_MILLIS,
+                                    TimeUnit.MILLISECONDS);
+                });
+        if (!inLoop() && !group.terminationFuture().awaitUninterruptibly(CLOSE_MILLIS)) {
+            LOG.warn("{} is blocked and has not stopped yet", name);
+        }
+    }
+}

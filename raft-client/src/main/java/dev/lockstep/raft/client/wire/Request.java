@@ -1,0 +1,216 @@
+package dev.lockstep.raft.client.wire;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.spi.ReadLevel;
+import io.netty.buffer.ByteBuf;
+import java.time.Duration;
+
+/** A message from a client. There is deliberately none for peers or for membership. */
+public sealed interface Request extends Body {
+    /** A request that names a group and gets exactly one response. */
+    sealed interface ToGroup extends Request {
+        String group();
+    }
+
+    /** Decodes a request, and throws an unchecked exception if it is malformed. */
+    static Request read(ByteBuf in) {
+        int type = in.readByte();
+        return switch (type) {
+            case Hello.TYPE -> new Hello(in.readInt(), Fields.text(in));
+            case Ping.TYPE -> new Ping();
+            case Cancel.TYPE -> new Cancel();
+            case Describe.TYPE -> new Describe(Fields.text(in));
+            case Propose.TYPE -> new Propose(Fields.text(in), in.readLong(), Fields.payload(in));
+            case Read.TYPE ->
+                    new Read(
+                            Fields.text(in),
+                            Read.level(in.readByte(), in.readLong()),
+                            Fields.payload(in));
+            case OpenSession.TYPE -> new OpenSession(Fields.text(in), in.readLong());
+            case ProposeOnce.TYPE ->
+                    new ProposeOnce(
+                            Fields.text(in),
+                            new SessionCommand(
+                                    Fields.session(in),
+                                    in.readLong(),
+                                    in.readLong(),
+                                    Fields.payload(in)));
+            case KeepAlive.TYPE ->
+                    new KeepAlive(Fields.text(in), Fields.session(in), in.readLong());
+            case CloseSession.TYPE -> new CloseSession(Fields.text(in), Fields.session(in));
+            case NextEvents.TYPE ->
+                    new NextEvents(
+                            Fields.text(in), Fields.text(in), in.readLong(), in.readBoolean());
+            default -> throw new IllegalArgumentException("unknown request type " + type);
+        };
+    }
+
+    /** The client's first message. An empty token means none. */
+    record Hello(int version, String token) implements Request {
+        static final int TYPE = 1;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE).writeInt(version), token);
+        }
+
+        @Override
+        public String toString() {
+            return "Hello[version=" + version + "]";
+        }
+    }
+
+    /** Shows that the client is alive, and prompts a heartbeat. */
+    record Ping() implements Request {
+        static final int TYPE = 2;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            out.writeByte(TYPE);
+        }
+    }
+
+    /** Ends the {@link NextEvents} request that has the same ID. */
+    record Cancel() implements Request {
+        static final int TYPE = 3;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            out.writeByte(TYPE);
+        }
+    }
+
+    /** Asks for the replica's state and the members' addresses. */
+    record Describe(String group) implements ToGroup {
+        static final int TYPE = 4;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+        }
+    }
+
+    /** A plain proposal. Once a host rejects one as retryable, it rejects the rest of the epoch. */
+    record Propose(String group, long epoch, Payload command) implements ToGroup {
+        static final int TYPE = 5;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            Fields.write(out.writeLong(epoch), command);
+        }
+
+        @Override
+        public long dataBytes() {
+            return command.size();
+        }
+    }
+
+    /** A query. */
+    record Read(String group, ReadLevel level, Payload query) implements ToGroup {
+        static final int TYPE = 6;
+
+        private static ReadLevel level(int code, long argument) {
+            return switch (code) {
+                case 0 -> ReadLevel.LINEARIZABLE;
+                case 1 -> ReadLevel.LEASE;
+                case 2 -> ReadLevel.LOCAL;
+                case 3 -> ReadLevel.sequential(argument);
+                case 4 -> ReadLevel.boundedStaleness(Duration.ofNanos(argument));
+                default -> throw new IllegalArgumentException("unknown read level " + code);
+            };
+        }
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            if (level instanceof ReadLevel.BoundedStaleness stale) {
+                out.writeByte(4).writeLong(stale.bound().toNanos());
+            } else if (level instanceof ReadLevel.Sequential sequential) {
+                out.writeByte(3).writeLong(sequential.atLeastIndex());
+            } else if (level instanceof ReadLevel.Local) {
+                out.writeByte(2).writeLong(0);
+            } else {
+                out.writeByte(level instanceof ReadLevel.Lease ? 1 : 0).writeLong(0);
+            }
+            Fields.write(out, query);
+        }
+
+        @Override
+        public long dataBytes() {
+            return query.size();
+        }
+    }
+
+    /** Opens a session. Retries carry the same nonce. */
+    record OpenSession(String group, long nonce) implements ToGroup {
+        static final int TYPE = 7;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            out.writeLong(nonce);
+        }
+    }
+
+    /** A session command. */
+    record ProposeOnce(String group, SessionCommand command) implements ToGroup {
+        static final int TYPE = 8;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            Fields.write(out, command.session());
+            out.writeLong(command.sequence()).writeLong(command.lowestUnanswered());
+            Fields.write(out, command.command());
+        }
+
+        @Override
+        public long dataBytes() {
+            return command.command().size();
+        }
+    }
+
+    /** Restarts a session's timeout. */
+    record KeepAlive(String group, SessionId session, long lowestUnanswered) implements ToGroup {
+        static final int TYPE = 9;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            Fields.write(out, session);
+            out.writeLong(lowestUnanswered);
+        }
+    }
+
+    /** Ends a session. */
+    record CloseSession(String group, SessionId session) implements ToGroup {
+        static final int TYPE = 10;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            Fields.write(out, session);
+        }
+    }
+
+    /** Waits for published events. With {@code needsLeader}, a leaderless replica rejects it. */
+    record NextEvents(String group, String prefix, long afterIndex, boolean needsLeader)
+            implements ToGroup {
+        static final int TYPE = 11;
+
+        @Override
+        public void writeTo(ByteBuf out) {
+            Fields.write(out.writeByte(TYPE), group);
+            Fields.write(out, prefix);
+            out.writeLong(afterIndex).writeBoolean(needsLeader);
+        }
+
+        @Override
+        public long dataBytes() {
+            return prefix.length();
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package dev.lockstep.raft.transport.netty.tls;
+
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.platform.TransportLog;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslHandler;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The TLS credentials of either end of a connection between a remote client and a host. */
+public final class ClientPortTls {
+    private static final long CLOSE_NOTIFY_MILLIS = 100;
+    private static final int RECORD_BYTES = 16_000; // see TlsManager
+
+    private record Loaded(Object source, SslContext context, List<X509Certificate> trusted) {}
+
+    private interface Loader {
+        /** Returns {@code previous} if the sources are unchanged. */
+        Loaded load(@Nullable Loaded previous) throws IOException;
+    }
+
+    private final Loader loader;
+    private final TlsOptions options;
+    private volatile Loaded current;
+
+    private ClientPortTls(TlsOptions options, Loader loader) throws IOException {
+        this.options = options;
+        this.loader = loader;
+        current = loader.load(null);
+    }
+
+    public static ClientPortTls forServer(TlsOptions options) throws IOException {
+        return withKey(options, Credentials::accepting);
+    }
+
+    public static ClientPortTls forClient(TlsOptions options) throws IOException {
+        return withKey(options, Credentials::dialling);
+    }
+
+    /** Creates the credentials of a client that has no certificate. */
+    public static ClientPortTls forClient(Path trustedPem) throws IOException {
+        TlsOptions defaults = TlsOptions.of(trustedPem, trustedPem);
+        return new ClientPortTls(
+                defaults,
+                previous -> {
+                    try {
+                        List<X509Certificate> trusted =
+                                Pem.certificates(Files.readAllBytes(trustedPem));
+                        return previous != null && previous.source.equals(trusted)
+                                ? previous
+                                : new Loaded(
+                                        trusted, Credentials.anonymous(trusted, defaults), trusted);
+                    } catch (GeneralSecurityException | IOException e) {
+                        throw new IOException(trustedPem + " can't be used: " + e, e);
+                    }
+                });
+    }
+
+    private static ClientPortTls withKey(TlsOptions options, Function<Credentials, SslContext> side)
+            throws IOException {
+        return new ClientPortTls(
+                options,
+                previous -> {
+                    KeyMaterial next = KeyMaterial.read(options.sources());
+                    if (previous != null && previous.source.equals(next)) {
+                        return previous;
+                    }
+                    Instant now = Instant.now();
+                    if (previous != null
+                            && (now.isAfter(next.notAfter()) || now.isBefore(next.notBefore()))) {
+                        throw new IOException(
+                                "the new certificate is valid only from "
+                                        + next.notBefore()
+                                        + " to "
+                                        + next.notAfter());
+                    }
+                    return new Loaded(
+                            next,
+                            side.apply(
+                                    Credentials.of(
+                                            next,
+                                            next.trusted(),
+                                            options,
+                                            SslContext.defaultServerProvider())),
+                            next.trusted());
+                });
+    }
+
+    public TlsOptions options() {
+        return options;
+    }
+
+    /** Reloads changed credentials, and logs a failure. May block on disk I/O. */
+    public synchronized void reload() {
+        try {
+            current = loader.load(current);
+        } catch (IOException | RuntimeException e) {
+            TransportLog.LOG.error(
+                    "TLS reload for client connections failed; keeping the current credentials: {}",
+                    e.getMessage());
+        }
+    }
+
+    /** Creates a handler that has no handshake timeout of its own. */
+    public SslHandler handler(Channel channel, Executor work) {
+        SslHandler handler = current.context.newHandler(channel.alloc(), work);
+        handler.setHandshakeTimeoutMillis(0);
+        handler.setWrapDataSize(RECORD_BYTES);
+        handler.setCloseNotifyFlushTimeoutMillis(CLOSE_NOTIFY_MILLIS);
+        return handler;
+    }
+
+    /**
+     * Returns one of {@code authorities} that is, or has issued, a CA trusted here or a certificate
+     * in {@code chain}; null if there is none.
+     */
+    public @Nullable X509Certificate sharedAuthority(
+            List<X509Certificate> authorities, List<X509Certificate> chain) {
+        for (X509Certificate authority : authorities) {
+            if (Stream.concat(current.trusted.stream(), chain.stream())
+                    .anyMatch(
+                            each ->
+                                    each.getPublicKey().equals(authority.getPublicKey())
+                                            || CertificateChains.isIssuedBy(each, authority))) {
+                return authority;
+            }
+        }
+        return null;
+    }
+}
