@@ -1,0 +1,65 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.Address;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
+
+/** A TCP relay that can discard responses while its connections stay open. */
+final class Link implements AutoCloseable {
+    volatile boolean silent;
+    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final ExecutorService threads = Executors.newCachedThreadPool();
+
+    Link(Address target) throws IOException {
+        var unused =
+                threads.submit(
+                        () -> {
+                            while (true) {
+                                Socket client = listener.accept();
+                                sockets.add(client);
+                                Socket host = new Socket(target.host(), target.port());
+                                copy(client, host, () -> false);
+                                copy(host, client, () -> silent);
+                            }
+                        });
+    }
+
+    private void copy(Socket from, Socket to, BooleanSupplier discard) {
+        var unused =
+                threads.submit(
+                        () -> {
+                            try (from;
+                                    to) {
+                                to.setTcpNoDelay(true);
+                                byte[] bytes = new byte[65_536];
+                                for (int size; (size = from.getInputStream().read(bytes)) > 0; ) {
+                                    if (!discard.getAsBoolean()) {
+                                        to.getOutputStream().write(bytes, 0, size);
+                                    }
+                                }
+                            }
+                            return null;
+                        });
+    }
+
+    String address() {
+        return "127.0.0.1:" + listener.getLocalPort();
+    }
+
+    @Override
+    public void close() throws IOException {
+        listener.close();
+        threads.shutdown();
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+    }
+}

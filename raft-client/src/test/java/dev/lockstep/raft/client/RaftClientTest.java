@@ -1,0 +1,213 @@
+package dev.lockstep.raft.client;
+
+import static dev.lockstep.raft.client.TestCluster.failure;
+import static dev.lockstep.raft.client.TestCluster.reason;
+import static dev.lockstep.raft.client.TestCluster.seeded;
+import static dev.lockstep.raft.client.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RaftClientTest {
+    private static final Payload X = Payload.of("x");
+    private TestCluster cluster;
+
+    @BeforeEach
+    void create(@TempDir Path directory) {
+        cluster = new TestCluster(directory);
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        cluster.close();
+    }
+
+    private String start(ClientServer.Builder server) throws IOException {
+        cluster.start("n1");
+        return cluster.serve("n1", server);
+    }
+
+    @Test
+    void proposesReadsAndReceivesEvents() throws Exception {
+        GroupClient group = cluster.remote(seeded(start(ClientServer.builder())));
+        var page = group.nextEvents("x", group.nextEvents("", EventPage.NOW).get().throughIndex());
+        Stamped write = group.proposeStamped(X).get();
+        for (ReadLevel level :
+                List.of(
+                        ReadLevel.LINEARIZABLE,
+                        ReadLevel.LEASE,
+                        ReadLevel.LOCAL,
+                        ReadLevel.sequential(write.index()),
+                        ReadLevel.boundedStaleness(Duration.ofSeconds(1)))) {
+            assertThat(group.readStamped(Payload.EMPTY, level).get())
+                    .isEqualTo(new Stamped(write.index(), Payload.of(1)));
+        }
+        assertThat(page.get().batches())
+                .containsExactly(
+                        new EventBatch(
+                                write.index(), List.of(new PublishedEvent("x", Payload.of(1)))));
+        assertThat(reason(group.propose(Payload.wrap(new byte[5 << 20]))))
+                .isEqualTo(NotDone.Reason.TOO_LARGE);
+    }
+
+    @Test
+    void sessionsDeduplicateAndAreBounded() throws Exception {
+        RaftClient client =
+                cluster.client(seeded(start(ClientServer.builder().maxSessionsPerClient(1))));
+        GroupClient group = client.group("g");
+        SessionId id = group.openSession().get().id();
+        SessionCommand command = new SessionCommand(id, 1, 1, X);
+        assertThat(group.proposeOnce(command).get().asLong()).isEqualTo(1);
+        assertThat(cluster.local("n1").proposeOnce(command).get().asLong()).isEqualTo(1);
+        assertThat(
+                        reason(
+                                group.proposeOnce(
+                                        new SessionCommand(
+                                                new SessionId(id.index(), id.nonce() + 1),
+                                                1,
+                                                1,
+                                                X))))
+                .isEqualTo(NotDone.Reason.SESSION_EXPIRED);
+        assertThat(reason(group.openSession())).isEqualTo(NotDone.Reason.TOO_MANY_SESSIONS);
+        var parked = group.nextEvents("none", 1000);
+        client.close();
+        until(() -> failure(cluster.local("n1").proposeOnce(command)) instanceof NotDone);
+        assertThat(reason(parked)).isEqualTo(NotDone.Reason.CLOSED);
+        assertThat(reason(group.propose(X))).isEqualTo(NotDone.Reason.CLOSED);
+    }
+
+    @Test
+    void retriesAfterBackpressureKeepTheOrder() throws Exception {
+        GroupClient group =
+                cluster.remote(seeded(start(ClientServer.builder().maxRequestsPerClient(50))));
+        var calls = IntStream.range(0, 300).mapToObj(i -> group.propose(X)).toList();
+        for (int i = 0; i < calls.size(); i++) {
+            assertThat(calls.get(i).get().asLong()).isEqualTo(i + 1);
+        }
+    }
+
+    @Test
+    void refusalsNameTheirCause() throws Exception {
+        String seed =
+                start(
+                        ClientServer.builder()
+                                .authorizer(
+                                        (client, name, operation) ->
+                                                client.hasToken("reader")
+                                                        && operation == Authorizer.Operation.READ));
+        GroupClient reader = cluster.remote(seeded(seed).token("reader"));
+        assertThat(reader.read(Payload.EMPTY).get().asLong()).isZero();
+        assertThat(failure(reader.propose(X)))
+                .isInstanceOf(NotDone.class)
+                .hasMessageContaining("not authorized for PROPOSE");
+        assertThat(failure(reader.openSession()))
+                .hasMessageContaining("not authorized for PROPOSE");
+        assertThat(failure(reader.nextEvents("", 0)))
+                .hasMessageContaining("not authorized for SUBSCRIBE");
+        assertThat(reason(cluster.remote(seeded(seed)).read(Payload.EMPTY)))
+                .isEqualTo(NotDone.Reason.REFUSED);
+        assertThat(failure(cluster.remote(seeded(seed).cluster("other")).propose(X)))
+                .hasMessageContaining("belongs to cluster test");
+        assertThat(
+                        reason(
+                                cluster.client(
+                                                seeded(seed)
+                                                        .token("reader")
+                                                        .timeout(Duration.ofMillis(50)))
+                                        .group("missing")
+                                        .propose(X)))
+                .isEqualTo(NotDone.Reason.NO_LEADER);
+        assertThatThrownBy(
+                        () ->
+                                ClientServer.builder()
+                                        .listen("0.0.0.0:0")
+                                        .start(cluster.hosts.get("n1")))
+                .hasMessageContaining("not a loopback address");
+    }
+
+    @Test
+    void cancellationFreesASubscriptionAndCallbacksCannotDeadlock() throws Exception {
+        GroupClient group =
+                cluster.remote(seeded(start(ClientServer.builder().maxSubscriptionsPerClient(1))));
+        long index = group.proposeStamped(X).get().index();
+        var first = group.nextEvents("x", index);
+        assertThat(failure(group.nextEvents("x", index)))
+                .hasMessageContaining("maxSubscriptionsPerClient");
+        first.cancel(false);
+        until(() -> failure(group.nextEvents("x", 0)) == null);
+        var nested = group.nextEvents("x", index).thenApply(page -> group.propose(X).join());
+        group.propose(X).get();
+        assertThatThrownBy(nested::get).hasCauseInstanceOf(IllegalStateException.class);
+    }
+
+    @Test
+    @Tag("slow")
+    void parksTenThousandRequestsAndBoundsLargeResponses() throws Exception {
+        GroupClient group =
+                cluster.remote(seeded(start(ClientServer.builder().maxBytesPerClient(1 << 20))));
+        long index = group.proposeStamped(X).get().index();
+        var pages = IntStream.range(0, 10_000).mapToObj(i -> group.nextEvents("x", index)).toList();
+        var reads = IntStream.range(0, 20).mapToObj(i -> group.read(Payload.of(1 << 20))).toList();
+        assertThat(reads).allMatch(read -> read.join().size() == 1 << 20);
+        group.propose(X).get();
+        assertThat(pages).allMatch(page -> page.join().batches().size() == 1);
+    }
+
+    @Test
+    @Tag("slow")
+    void closesSilentAndMalformedConnections() throws Exception {
+        Address address =
+                Address.parse(
+                        start(ClientServer.builder().handshakeTimeout(Duration.ofMillis(100))));
+        for (String sent : List.of("", "GET / HTTP/1.1\r\n")) {
+            try (Socket socket = new Socket(address.host(), address.port())) {
+                socket.setSoTimeout(20_000);
+                socket.getOutputStream().write(sent.getBytes(StandardCharsets.UTF_8));
+                assertThat(socket.getInputStream().readAllBytes())
+                        .asString(StandardCharsets.ISO_8859_1)
+                        .contains("LKCP");
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void idleSessionOutlivesThatOfADeadClient() throws Exception {
+        cluster.options.sessionTimeout(Duration.ofSeconds(2)).maxSessions(2);
+        cluster.start("n1");
+        String link = cluster.serve("n1");
+        cluster.hosts.get("n1").advertise("client", "");
+        GroupClient alive = cluster.remote(seeded(cluster.servers.get("n1").address()));
+        RaftSession idle = alive.openSession().get();
+        SessionId dead = cluster.remote(seeded(link)).openSession().get().id();
+        cluster.links.get("n1").close();
+        until(() -> failure(alive.openSession()) == null);
+        assertThat(reason(alive.proposeOnce(new SessionCommand(dead, 1, 1, X))))
+                .isEqualTo(NotDone.Reason.SESSION_EXPIRED);
+        assertThat(idle.propose(X).get().asLong()).isEqualTo(1);
+    }
+}
