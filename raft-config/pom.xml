@@ -28,5 +28,9 @@
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-transport-netty</artifactId>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-client</artifactId>
+        </dependency>
     </dependencies>
 </project>

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.config;
 
+import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.GroupId;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -142,6 +143,17 @@ public final class ConfigLoader {
                     scope.put(key.name(), setting);
                 });
         return new HostConfig(new Settings(host), groups);
+    }
+
+    /**
+     * Returns a builder of a remote client, from {@code cluster} and the {@code client.*} keys.
+     *
+     * @throws IllegalArgumentException if a required key is missing or a value is invalid
+     */
+    public RaftClient.Builder loadClient() {
+        Map<String, Setting> byKey = new TreeMap<>();
+        settings.forEach((key, setting) -> byKey.put(key.name(), setting));
+        return ClientConfig.client(new Settings(byKey));
     }
 
     private ConfigLoader add(List<Setting> layer) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.config;
 
+import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
@@ -48,6 +49,7 @@ public final class HostConfig {
         storage = settings.apply(Keys.STORAGE, FileStorage.in(directory));
         transport = TransportConfig.read(settings, peers);
         settings.apply(Keys.THREADS, RaftHost.builder()); // reports invalid values at load time
+        ClientConfig.server(settings);
     }
 
     /** Returns a loader without any source. */
@@ -77,6 +79,14 @@ public final class HostConfig {
      */
     public NettyTransport newTransport() {
         return transport.create();
+    }
+
+    /**
+     * Returns a new builder of this host's client server, or empty if none is configured. Start it
+     * after the host.
+     */
+    public Optional<ClientServer.Builder> clientServer() {
+        return ClientConfig.server(settings);
     }
 
     /** Returns the cluster's name. */

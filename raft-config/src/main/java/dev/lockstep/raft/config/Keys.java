@@ -8,6 +8,8 @@ import static dev.lockstep.raft.config.Values.integer;
 import static dev.lockstep.raft.config.Values.list;
 import static dev.lockstep.raft.config.Values.longBytes;
 
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
@@ -100,6 +102,47 @@ final class Keys {
                     key("tls.ciphers", (b, v) -> b.withCiphers(list(v))),
                     key("tls.reload-interval", (b, v) -> b.withReloadInterval(duration(v))));
 
+    static final List<Key<ClientServer.Builder>> CLIENT_SERVER =
+            List.of(
+                    key("client-server.listen", (b, v) -> b.listen(Values.text(v))),
+                    key("client-server.advertise", (b, v) -> b.advertise(Values.text(v))),
+                    key("client-server.plaintext", (b, v) -> b.plaintext(bool(v))),
+                    key(
+                            "client-server.client-certificates",
+                            (b, v) -> b.clientCertificates(bool(v))),
+                    key(
+                            "client-server.token",
+                            (b, v) -> b.authorizer(ClientConfig.requireToken(Values.text(v)))),
+                    key("client-server.max-connections", (b, v) -> b.maxConnections(integer(v))),
+                    key(
+                            "client-server.max-connections-per-client",
+                            (b, v) -> b.maxConnectionsPerClient(integer(v))),
+                    key(
+                            "client-server.max-requests-per-client",
+                            (b, v) -> b.maxRequestsPerClient(integer(v))),
+                    key(
+                            "client-server.max-subscriptions-per-client",
+                            (b, v) -> b.maxSubscriptionsPerClient(integer(v))),
+                    key(
+                            "client-server.max-sessions-per-client",
+                            (b, v) -> b.maxSessionsPerClient(integer(v))),
+                    key(
+                            "client-server.max-bytes-per-client",
+                            (b, v) -> b.maxBytesPerClient(intBytes(v))),
+                    key(
+                            "client-server.max-request-bytes",
+                            (b, v) -> b.maxRequestBytes(intBytes(v))),
+                    key(
+                            "client-server.handshake-timeout",
+                            (b, v) -> b.handshakeTimeout(duration(v))));
+
+    static final List<Key<RaftClient.Builder>> CLIENT =
+            List.of(
+                    key("client.seeds", (b, v) -> b.seeds(list(v))),
+                    key("client.timeout", (b, v) -> b.timeout(duration(v))),
+                    key("client.token", (b, v) -> b.token(Values.text(v))),
+                    key("client.plaintext", (b, v) -> b.plaintext(bool(v))));
+
     /** Keys that are read by name because they have no setter of their own. */
     private static final List<String> OTHER =
             List.of(
@@ -125,7 +168,11 @@ final class Keys {
                             names(THREADS),
                             names(STORAGE),
                             names(TRANSPORT),
-                            names(TLS))
+                            names(TLS),
+                            names(CLIENT_SERVER),
+                            tlsNames("client-server."),
+                            names(CLIENT),
+                            tlsNames("client."))
                     .flatMap(List::stream)
                     .toList();
 
@@ -146,5 +193,12 @@ final class Keys {
 
     private static <T> List<String> names(List<Key<T>> keys) {
         return keys.stream().map(Key::name).toList();
+    }
+
+    private static List<String> tlsNames(String prefix) {
+        return Stream.concat(OTHER.stream(), names(TLS).stream())
+                .filter(name -> name.startsWith("tls."))
+                .map(prefix::concat)
+                .toList();
     }
 }

@@ -52,7 +52,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         return tls == null ? NettyTransport.plaintext(options) : NettyTransport.tls(tls, options);
     }
 
-    private static TlsOptions credentials(Settings settings) {
+    static TlsOptions credentials(Settings settings) {
         checkStore(settings, KEY_STORE, "tls.certificate", "tls.key");
         checkStore(settings, TRUST_STORE, "tls.trusted");
         String trust = settings.has(TRUST_STORE) ? TRUST_STORE : "tls.trusted";

@@ -44,11 +44,15 @@ class ConfigurationReferenceTest {
         assertThat(literals.keySet()).containsAll(Keys.PER_GROUP);
         ConfigLoader loader =
                 minimal().map(Map.of("tls.certificate", "a", "tls.key", "b", "tls.trusted", "c"));
+        loader.map(Map.of("client-server.listen", "127.0.0.1:0"));
         HostConfig implicit = loader.load();
         HostConfig explicit = loader.map(literals).load();
 
         assertThat(explicit.options()).isEqualTo(RaftOptions.defaults());
         assertThat(explicit.transportOptions()).isEqualTo(NettyOptions.defaults());
+        assertThat(explicit.clientServer())
+                .usingRecursiveComparison()
+                .isEqualTo(implicit.clientServer());
         assertThat(explicit.tls()).isEqualTo(implicit.tls());
         assertThat(explicit.hostBuilder())
                 .usingRecursiveComparison()

@@ -3,6 +3,7 @@ package dev.lockstep.raft.client.routing;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
@@ -55,11 +56,11 @@ final class Call {
     }
 
     boolean awaitsEvents() {
-        return request instanceof Request.NextEvents;
+        return request instanceof Request.NextEvents events && events.afterIndex() != EventPage.NOW;
     }
 
     boolean isReadOnly() {
-        return awaitsEvents() || request instanceof Request.Read;
+        return request instanceof Request.NextEvents || request instanceof Request.Read;
     }
 
     /** Returns the pause before the next attempt: exponential, with jitter. */
