@@ -346,10 +346,7 @@ public final class Proposals {
             }
             case OVERLOADED -> rejectOrPostpone(proposal, overloaded(hintOf(reply)), nowNanos);
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
-            case NOT_DONE ->
-                    notDone(
-                            proposal,
-                            new NotDone(NotDone.Reason.REFUSED, reply.result().asString()));
+            case NOT_DONE -> notDone(proposal, ReplyCompletion.causeOf(reply));
             case UNKNOWN -> {
                 OutcomeUnknown cause = new OutcomeUnknown(reply.result().asString());
                 if (reply.index() > 0) {

@@ -10,6 +10,9 @@ import java.util.function.Consumer;
 
 /** Sends a request's outcome to the replica that forwarded it. */
 public final class ReplyCompletion implements Completion {
+    private static final long OVERWRITTEN_CODE = 1;
+    private static final long LEADER_GONE_CODE = 2;
+
     private final long id;
     private final Consumer<Reply> sender;
 
@@ -52,7 +55,26 @@ public final class ReplyCompletion implements Completion {
                 cause instanceof Overloaded overloaded
                         ? Payload.of(overloaded.retryAfter().toMillis())
                         : Payload.of(cause.getMessage());
-        sender.accept(new Reply(id, outcome, 0, text));
+        long code =
+                switch (cause.reason()) {
+                    case OVERWRITTEN -> OVERWRITTEN_CODE;
+                    case NO_LEADER, CLOSED, HALTED -> LEADER_GONE_CODE;
+                    default -> 0;
+                };
+        sender.accept(new Reply(id, outcome, code, text));
+    }
+
+    /**
+     * Returns the failure in a {@code NOT_DONE} reply, so that its receiver knows whether to retry.
+     */
+    static NotDone causeOf(ProposalReply reply) {
+        NotDone.Reason reason = NotDone.Reason.REFUSED;
+        if (reply.index() == OVERWRITTEN_CODE) {
+            reason = NotDone.Reason.OVERWRITTEN;
+        } else if (reply.index() == LEADER_GONE_CODE) {
+            reason = NotDone.Reason.NO_LEADER;
+        }
+        return new NotDone(reason, reply.result().asString());
     }
 
     @Override
