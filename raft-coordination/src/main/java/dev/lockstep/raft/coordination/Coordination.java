@@ -1,0 +1,234 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.coordination.client.Acquisitions;
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.LeaseKeeper;
+import dev.lockstep.raft.coordination.client.LeaseReaper;
+import dev.lockstep.raft.coordination.state.CoordinationMachine;
+import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.Workers;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The entry point to the coordination structures of one Raft group. Thread-safe; one instance
+ * serves a process.
+ *
+ * <p>Members call {@link #open}, and other processes {@link #connect}. Structures need no creation
+ * or deletion. Names have 1 to 200 characters, and each kind of structure has its own namespace.
+ *
+ * <p>Futures complete, and listeners run, on one callback thread. Code on that thread may call
+ * blocking methods, but must not wait for a future of this client. Keep-alives and loss
+ * notifications have their own threads.
+ */
+public final class Coordination implements AutoCloseable {
+    /** The name of the group, unless {@link Builder#group} sets another. */
+    public static final String DEFAULT_GROUP = "coordination";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Coordination.class);
+    private static final long CLOSE_TIMEOUT_NANOS = 2_000_000_000;
+
+    private final Connection connection;
+    private final LeaseKeeper keeper;
+    private final Permits permits;
+    private final @Nullable RaftGroup replica;
+    private final Map<QueueLock.Holder, QueueLock.Hold> holds = new ConcurrentHashMap<>();
+    private final AtomicBoolean closing = new AtomicBoolean();
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+    private Coordination(Builder builder, GroupClient group, @Nullable RaftGroup replica) {
+        this.replica = replica;
+        connection = new Connection(group, builder.clock, builder.workers);
+        keeper = new LeaseKeeper(connection);
+        permits = new Permits(connection, new Acquisitions(connection, keeper, builder.leaseTtl));
+    }
+
+    /** Calls {@link Builder#open} with the default settings. */
+    public static Coordination open(RaftHost host) {
+        return builder().open(host);
+    }
+
+    /** Calls {@link Builder#connect} with the default settings. */
+    public static Coordination connect(GroupClient group) {
+        return builder().connect(group);
+    }
+
+    /** Returns a builder with the default settings. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns the underlying group. */
+    public GroupClient group() {
+        return connection.group();
+    }
+
+    /**
+     * Grants a lease and keeps it alive until it is closed or lost.
+     *
+     * @param ttl between 100 ms and 365 days
+     * @throws RaftException if the group is unavailable; retrying is always safe
+     */
+    public Lease lease(Duration ttl) {
+        return connection.await(grant(ttl));
+    }
+
+    /**
+     * Grants a lease like {@link #lease} without blocking. Cancelling the future revokes the lease.
+     */
+    public CompletableFuture<Lease> leaseAsync(Duration ttl) {
+        CompletableFuture<Lease> granted = grant(ttl);
+        return connection.expose(
+                granted,
+                () -> {
+                    CompletableFuture<Void> unused = granted.thenCompose(Lease::revokeAsync);
+                });
+    }
+
+    private CompletableFuture<Lease> grant(Duration ttl) {
+        return keeper.grant(LeaseTable.checkTtl(ttl))
+                .thenApply(lease -> new ClientLease(connection, keeper, lease));
+    }
+
+    /** Returns a lock. Objects of this client with the same name share their hold counts. */
+    public FencedLock lock(String name) {
+        return new QueueLock(Wire.checkName(name), permits, holds);
+    }
+
+    /** Returns an election. */
+    public LeaderElection election(String name) {
+        return new QueueElection(Wire.checkName(name), connection, permits);
+    }
+
+    /** Returns a semaphore. All its concurrent users must state the same capacity. */
+    public FencedSemaphore semaphore(String name, int capacity) {
+        return new QueueSemaphore(Wire.checkName(name), capacity, permits);
+    }
+
+    /**
+     * Fails pending calls, revokes this client's leases and so releases all that it holds. If that
+     * takes over 2 s, the leases are left to expire. A member then starts closing its replica. Stop
+     * work under locks first, and close the host or remote client afterwards.
+     */
+    @Override
+    public void close() {
+        startClosing();
+        connection.await(closed);
+    }
+
+    /** Closes like {@link #close} without blocking. */
+    public CompletableFuture<Void> closeAsync() {
+        startClosing();
+        return closed.copy();
+    }
+
+    private void startClosing() {
+        if (!closing.getAndSet(true)) {
+            connection
+                    .loop()
+                    .execute(
+                            () -> {
+                                connection.close();
+                                connection.after(CLOSE_TIMEOUT_NANOS, this::finishClosing);
+                                Runnable finish =
+                                        () -> connection.loop().execute(this::finishClosing);
+                                Connection.when(
+                                        keeper.close(),
+                                        revoked -> finish.run(),
+                                        failure -> {
+                                            LOG.debug(
+                                                    "Leases could not be revoked and will expire",
+                                                    failure);
+                                            finish.run();
+                                        });
+                            });
+        }
+    }
+
+    private void finishClosing() {
+        if (!closed.isDone()) {
+            if (replica != null) {
+                replica.close();
+            }
+            closed.complete(null);
+            connection.stopLoops();
+        }
+    }
+
+    /** Configures a {@link Coordination}. Not thread-safe. */
+    public static final class Builder {
+        private String group = DEFAULT_GROUP;
+        private Duration leaseTtl = Duration.ofSeconds(10);
+        private Clock clock = Clock.SYSTEM;
+        private @Nullable Workers workers;
+
+        private Builder() {}
+
+        /** Sets the name of the group that {@link #open} and {@link #join} use. */
+        public Builder group(String name) {
+            group = Objects.requireNonNull(name, "name");
+            return this;
+        }
+
+        /**
+         * Sets the TTL of the lease behind locks, leaderships and permits: 100 ms to 365 days.
+         * Default: 10 s.
+         */
+        public Builder leaseTtl(Duration ttl) {
+            leaseTtl = LeaseTable.checkTtl(ttl);
+            return this;
+        }
+
+        /** Sets the clock, for simulation. */
+        public Builder clock(Clock clock) {
+            this.clock = Objects.requireNonNull(clock, "clock");
+            return this;
+        }
+
+        /** Sets the source of event loops, for simulation. Default: daemon threads. */
+        public Builder workers(Workers workers) {
+            this.workers = Objects.requireNonNull(workers, "workers");
+            return this;
+        }
+
+        /** Opens the host's replica with {@link RaftHost#open}, without waiting for a leader. */
+        public Coordination open(RaftHost host) {
+            CoordinationMachine machine = new CoordinationMachine();
+            return member(host.open(group, machine), machine);
+        }
+
+        /** Adds the host to an existing group with {@link RaftHost#join}. */
+        public Coordination join(RaftHost host) {
+            CoordinationMachine machine = new CoordinationMachine();
+            return member(host.join(group, machine), machine);
+        }
+
+        /**
+         * Uses a local or remote group that its members have opened. Closing leaves the group open.
+         */
+        public Coordination connect(GroupClient client) {
+            return new Coordination(this, Objects.requireNonNull(client, "client"), null);
+        }
+
+        Coordination member(RaftGroup replica, CoordinationMachine machine) {
+            Coordination coordination = new Coordination(this, replica, replica);
+            Connection connection = coordination.connection;
+            connection.loop().execute(new LeaseReaper(connection, replica, machine.leases())::run);
+            Connection.always(replica.stopped(), coordination::startClosing);
+            return coordination;
+        }
+    }
+}

@@ -1,0 +1,110 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.coordination.client.Acquisition;
+import dev.lockstep.raft.coordination.client.Acquisitions;
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.state.PermitRequest;
+import dev.lockstep.raft.coordination.state.PermitTable;
+import dev.lockstep.raft.coordination.state.QueueStatus;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Turns acquisitions into the blocking and asynchronous calls of the public API. */
+final class Permits {
+    private final Connection connection;
+    private final Acquisitions acquisitions;
+
+    Permits(Connection connection, Acquisitions acquisitions) {
+        this.connection = connection;
+        this.acquisitions = acquisitions;
+    }
+
+    Handle start(PermitRequest request, @Nullable Duration timeout) {
+        return new Handle(acquisitions.start(request, timeout));
+    }
+
+    CompletableFuture<Permit> acquireAsync(PermitRequest request) {
+        Handle handle = start(request, null);
+        return connection.expose(handle.result().thenApply(Optional::orElseThrow), handle::abandon);
+    }
+
+    CompletableFuture<Optional<Permit>> tryAcquireAsync(PermitRequest request, Duration timeout) {
+        Handle handle = start(request, Objects.requireNonNull(timeout, "timeout"));
+        return connection.expose(handle.result(), handle::abandon);
+    }
+
+    Optional<Permit> acquire(PermitRequest request, @Nullable Duration timeout)
+            throws InterruptedException {
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
+        }
+        Handle handle = start(request, timeout);
+        try {
+            return connection.awaitInterruptibly(handle.result());
+        } catch (InterruptedException | RuntimeException e) {
+            handle.abandon();
+            throw e;
+        }
+    }
+
+    Optional<Permit> acquireUninterruptibly(PermitRequest request, @Nullable Duration timeout) {
+        return connection.await(start(request, timeout).result());
+    }
+
+    int held(String queue) {
+        return QueueStatus.decode(
+                        connection.await(connection.read(PermitTable.status(queue))).answer())
+                .held();
+    }
+
+    /** An acquisition, which the application receives once it is granted. */
+    final class Handle implements Permit {
+        private final Acquisition acquisition;
+
+        private Handle(Acquisition acquisition) {
+            this.acquisition = acquisition;
+        }
+
+        CompletableFuture<Optional<Permit>> result() {
+            return acquisition
+                    .granted()
+                    .thenApply(granted -> granted ? Optional.of(this) : Optional.empty());
+        }
+
+        CompletableFuture<Void> ended() {
+            return acquisition.ended();
+        }
+
+        void abandon() {
+            CompletableFuture<Void> unused = acquisitions.release(acquisition);
+        }
+
+        @Override
+        public long token() {
+            return acquisition.token();
+        }
+
+        @Override
+        public boolean isHeld() {
+            return acquisition.isHeld();
+        }
+
+        @Override
+        public CompletableFuture<Void> lost() {
+            return acquisition.lost();
+        }
+
+        @Override
+        public CompletableFuture<Void> releaseAsync() {
+            return connection.expose(acquisitions.release(acquisition));
+        }
+
+        @Override
+        public void close() {
+            connection.await(acquisitions.release(acquisition));
+        }
+    }
+}

@@ -1,0 +1,181 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.EventFeed;
+import dev.lockstep.raft.coordination.state.PermitRequest;
+import dev.lockstep.raft.coordination.state.PermitTable;
+import dev.lockstep.raft.coordination.state.QueueStatus;
+import dev.lockstep.raft.model.Payload;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** An election on a permit queue of capacity 1, whose holder is the leader. */
+final class QueueElection implements LeaderElection {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueElection.class);
+    private static final long RETRY_NANOS = 1_000_000_000;
+
+    private final String name;
+    private final String queue;
+    private final Connection connection;
+    private final Permits permits;
+
+    QueueElection(String name, Connection connection, Permits permits) {
+        this.name = name;
+        this.queue = PermitRequest.ELECTION + name;
+        this.connection = connection;
+        this.permits = permits;
+    }
+
+    @Override
+    public CompletableFuture<Permit> campaign(String candidate) {
+        return permits.acquireAsync(new PermitRequest(queue, 1, 1, candidate));
+    }
+
+    @Override
+    public Candidate join(String candidate, Consumer<Permit> elected) {
+        StandingCandidate standing =
+                new StandingCandidate(
+                        new PermitRequest(queue, 1, 1, candidate),
+                        Objects.requireNonNull(elected, "elected"));
+        connection.checkOpen();
+        standing.enqueue();
+        return standing;
+    }
+
+    @Override
+    public Optional<Leader> leader() {
+        return connection.await(read());
+    }
+
+    @Override
+    public CompletableFuture<Optional<Leader>> leaderAsync() {
+        return connection.expose(read());
+    }
+
+    private CompletableFuture<Optional<Leader>> read() {
+        return connection
+                .read(PermitTable.status(queue))
+                .thenApply(state -> decode(state.answer()));
+    }
+
+    private static Optional<Leader> decode(Payload payload) {
+        QueueStatus status = QueueStatus.decode(payload);
+        return status.held() == 0
+                ? Optional.empty()
+                : Optional.of(new Leader(status.label(), status.token()));
+    }
+
+    @Override
+    public Observation observe(Consumer<Optional<Leader>> observer) {
+        Reporter reporter = new Reporter(Objects.requireNonNull(observer, "observer"));
+        connection.checkOpen();
+        EventFeed feed =
+                new EventFeed(
+                        connection,
+                        PermitTable.status(queue),
+                        PermitTable.electionTopic(queue),
+                        reporter::update);
+        feed.start();
+        return () -> {
+            reporter.closed = true;
+            feed.close();
+        };
+    }
+
+    /** Keeps only the latest status, so that a slow observer costs no memory. */
+    private final class Reporter {
+        private final Consumer<Optional<Leader>> observer;
+        private final AtomicBoolean scheduled = new AtomicBoolean();
+        private volatile Payload latest = Payload.EMPTY;
+        private volatile boolean closed;
+        private Payload reported = Payload.EMPTY;
+
+        Reporter(Consumer<Optional<Leader>> observer) {
+            this.observer = observer;
+        }
+
+        void update(Payload status) {
+            latest = status;
+            if (!scheduled.getAndSet(true)) {
+                connection.callbacks().execute(this::report);
+            }
+        }
+
+        private void report() {
+            scheduled.set(false);
+            Payload status = latest;
+            if (!closed && !status.equals(reported)) {
+                reported = status;
+                observer.accept(decode(status));
+            }
+        }
+    }
+
+    private final class StandingCandidate implements Candidate {
+        private final PermitRequest request;
+        private final Consumer<Permit> elected;
+        private Permits.@Nullable Handle current;
+        private boolean closed;
+
+        StandingCandidate(PermitRequest request, Consumer<Permit> elected) {
+            this.request = request;
+            this.elected = elected;
+        }
+
+        synchronized void enqueue() {
+            if (!closed && !connection.isClosed()) {
+                Permits.Handle handle = permits.start(request, null);
+                current = handle;
+                Connection.when(
+                        handle.result(),
+                        result -> connection.callbacks().execute(() -> lead(handle)),
+                        this::failed);
+            }
+        }
+
+        private void lead(Permits.Handle handle) {
+            try {
+                if (handle.isHeld()) {
+                    elected.accept(handle);
+                }
+                Connection.always(handle.ended(), this::enqueue);
+            } catch (RuntimeException | Error e) {
+                handle.abandon();
+                failed(e);
+            }
+        }
+
+        private void failed(Throwable failure) {
+            if (!connection.isClosed()) {
+                LOG.warn(
+                        "Candidate {} of election {} failed and will campaign again",
+                        request.label(),
+                        name,
+                        failure);
+                connection.after(RETRY_NANOS, this::enqueue);
+            }
+        }
+
+        @Override
+        public synchronized OptionalLong token() {
+            return current != null && current.isHeld()
+                    ? OptionalLong.of(current.token())
+                    : OptionalLong.empty();
+        }
+
+        @Override
+        public synchronized void close() {
+            closed = true;
+            if (current != null) {
+                current.abandon();
+            }
+        }
+    }
+}

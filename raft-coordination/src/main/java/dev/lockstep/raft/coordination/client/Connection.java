@@ -1,0 +1,276 @@
+package dev.lockstep.raft.coordination.client;
+
+import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.Workers;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's access to its group and its threads. Thread-safe.
+ *
+ * <p>Protocol state is confined to {@link #loop}, which never runs application code. Callbacks have
+ * a second loop, and loss notifications a third, so that a slow callback delays neither keep-alives
+ * nor the news of a loss.
+ */
+public final class Connection {
+    static final long RETRY_WINDOW_NANOS = 10_000_000_000L;
+
+    private final GroupClient group;
+    private final Clock clock;
+    private final @Nullable Workers workers;
+    private final EventLoop loop;
+    private final EventLoop callbacks;
+    private final EventLoop losses;
+    private final SessionChannel session;
+    private final Set<Runnable> closers = new LinkedHashSet<>();
+    private volatile boolean closed;
+
+    /** Creates a connection that runs on daemon threads, unless workers are given. */
+    public Connection(GroupClient group, Clock clock, @Nullable Workers workers) {
+        this.group = group;
+        this.clock = clock;
+        this.workers = workers;
+        Workers loops = workers != null ? workers : name -> new DaemonLoop(name, clock);
+        loop = loops.loop("coordination");
+        callbacks = loops.loop("coordination-callbacks");
+        losses = loops.loop("coordination-losses");
+        session = new SessionChannel(this);
+    }
+
+    public GroupClient group() {
+        return group;
+    }
+
+    public Clock clock() {
+        return clock;
+    }
+
+    public EventLoop loop() {
+        return loop;
+    }
+
+    /** Returns the serial executor for application code. */
+    public Executor callbacks() {
+        return callbacks::execute;
+    }
+
+    public boolean isClosed() {
+        return closed;
+    }
+
+    public void checkOpen() {
+        if (closed) {
+            throw closedError();
+        }
+    }
+
+    /** Applies a command at most once, and returns the body of its response. */
+    public CompletableFuture<Payload> submit(Payload command) {
+        return call(() -> session.submit(command));
+    }
+
+    /** Performs a linearizable read. */
+    public CompletableFuture<Stamped> read(Payload query) {
+        return closed
+                ? CompletableFuture.failedFuture(closedError())
+                : group.readStamped(query, ReadLevel.LINEARIZABLE);
+    }
+
+    /** Makes one attempt at a command that needs no deduplication. */
+    CompletableFuture<Payload> propose(Payload command) {
+        return group.propose(command).thenApply(Wire::body);
+    }
+
+    /** Starts an operation on the loop, unless the connection is closed. */
+    <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        loop.execute(
+                () ->
+                        when(
+                                closed
+                                        ? CompletableFuture.<T>failedFuture(closedError())
+                                        : operation.get(),
+                                result::complete,
+                                result::completeExceptionally));
+        return result;
+    }
+
+    /** Returns a new future that fails if the connection closes first. */
+    <T> CompletableFuture<T> pending() {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        always(
+                result,
+                onClose(
+                        () ->
+                                result.completeExceptionally(
+                                        new OutcomeUnknown(
+                                                "the coordination client was closed during the call, which may have taken effect"))));
+        return result;
+    }
+
+    /** Returns a test for whether a call that starts now may still be retried. */
+    BooleanSupplier retryWindow() {
+        long startNanos = clock.nanoTime();
+        return () -> clock.nanoTime() - startNanos < RETRY_WINDOW_NANOS;
+    }
+
+    public EventLoop.Cancellation after(long delayNanos, Runnable task) {
+        return loop.at(clock.nanoTime() + delayNanos, task);
+    }
+
+    /** Handles a result on the loop. */
+    <T> void on(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
+        when(
+                future,
+                value -> loop.execute(() -> success.accept(value)),
+                cause -> loop.execute(() -> failure.accept(cause)));
+    }
+
+    /** Handles a result on the thread that produces it. */
+    public static <T> void when(
+            CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
+        CompletableFuture<T> unused =
+                future.whenComplete(
+                        (value, error) -> {
+                            if (error == null) {
+                                success.accept(value);
+                            } else {
+                                failure.accept(unwrap(error));
+                            }
+                        });
+    }
+
+    public static void always(CompletableFuture<?> future, Runnable action) {
+        when(future, value -> action.run(), failure -> action.run());
+    }
+
+    /** Returns a copy for the application, which completes on the callback loop. */
+    public <T> CompletableFuture<T> expose(CompletableFuture<T> future) {
+        return expose(future, () -> {});
+    }
+
+    /** Also runs {@code abandoned} if the application cancels or completes the copy itself. */
+    public <T> CompletableFuture<T> expose(CompletableFuture<T> future, Runnable abandoned) {
+        CompletableFuture<T> copy = new CompletableFuture<>();
+        when(
+                future,
+                value ->
+                        callbacks.execute(
+                                () -> {
+                                    if (!copy.complete(value)) {
+                                        abandoned.run();
+                                    }
+                                }),
+                failure -> callbacks.execute(() -> copy.completeExceptionally(failure)));
+        always(
+                copy,
+                () -> {
+                    if (!future.isDone() || copy.isCancelled()) {
+                        abandoned.run();
+                    }
+                });
+        return copy;
+    }
+
+    /** Completes a future of the application on the loop for loss notifications. */
+    void notifyLoss(CompletableFuture<Void> lost) {
+        losses.execute(() -> lost.complete(null));
+    }
+
+    /** Waits for an internal future and throws its failure. Preserves the interrupt status. */
+    public <T> T await(CompletableFuture<T> future) {
+        boolean interrupted = false;
+        try {
+            while (true) {
+                try {
+                    return awaitInterruptibly(future);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    public <T> T awaitInterruptibly(CompletableFuture<T> future) throws InterruptedException {
+        while (workers != null
+                && !future.isDone()
+                && !workers.await(future, Duration.ofSeconds(1))) {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
+        }
+        try {
+            return future.get();
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof RuntimeException cause
+                    ? cause
+                    : new CompletionException(e);
+        }
+    }
+
+    private static Throwable unwrap(Throwable failure) {
+        Throwable cause = failure.getCause();
+        return failure instanceof CompletionException && cause != null ? cause : failure;
+    }
+
+    static NotDone closedError() {
+        return new NotDone(
+                NotDone.Reason.CLOSED, "the coordination client is closed; open a new one");
+    }
+
+    /** Runs an action when the connection closes, or now if it has. Returns the deregistration. */
+    public Runnable onClose(Runnable action) {
+        synchronized (closers) {
+            if (!closed) {
+                closers.add(action);
+                return () -> {
+                    synchronized (closers) {
+                        closers.remove(action);
+                    }
+                };
+            }
+        }
+        action.run();
+        return () -> {};
+    }
+
+    /** Rejects new calls and fails pending ones. Must be called on the loop. */
+    public void close() {
+        List<Runnable> actions;
+        synchronized (closers) {
+            closed = true;
+            actions = List.copyOf(closers);
+            closers.clear();
+        }
+        actions.forEach(Runnable::run);
+        session.close();
+    }
+
+    public void stopLoops() {
+        losses.close();
+        callbacks.close();
+        loop.close();
+    }
+}

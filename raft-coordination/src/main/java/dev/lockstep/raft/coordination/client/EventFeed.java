@@ -1,0 +1,104 @@
+package dev.lockstep.raft.coordination.client;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.Payload;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Delivers a query's response and then a topic's events, on the loop. After any failure, such as
+ * compacted events, it starts again with the query.
+ */
+public final class EventFeed {
+    private static final Logger LOG = LoggerFactory.getLogger(EventFeed.class);
+    private static final long MIN_DELAY_NANOS = 10_000_000;
+    private static final long MAX_DELAY_NANOS = 1_000_000_000;
+
+    private final Connection connection;
+    private final Payload query;
+    private final String topic;
+    private final Consumer<Payload> consumer;
+    private Runnable deregister = () -> {};
+    private @Nullable CompletableFuture<EventPage> parked;
+    private long delayNanos = MIN_DELAY_NANOS;
+    private boolean warned;
+    private boolean closed;
+
+    public EventFeed(
+            Connection connection, Payload query, String topic, Consumer<Payload> consumer) {
+        this.connection = connection;
+        this.query = query;
+        this.topic = topic;
+        this.consumer = consumer;
+    }
+
+    public void start() {
+        connection
+                .loop()
+                .execute(
+                        () -> {
+                            deregister = connection.onClose(this::stop);
+                            read();
+                        });
+    }
+
+    public void close() {
+        connection.loop().execute(this::stop);
+    }
+
+    private void stop() {
+        closed = true;
+        deregister.run();
+        if (parked != null) {
+            parked.cancel(false);
+        }
+    }
+
+    private void read() {
+        if (!closed) {
+            connection.on(
+                    connection.read(query),
+                    state -> {
+                        consumer.accept(state.answer());
+                        follow(state.index());
+                    },
+                    this::failed);
+        }
+    }
+
+    private void follow(long afterIndex) {
+        if (!closed) {
+            parked = connection.group().nextEvents(topic, afterIndex);
+            connection.on(parked, this::deliver, this::failed);
+        }
+    }
+
+    private void deliver(EventPage page) {
+        delayNanos = MIN_DELAY_NANOS;
+        warned = false;
+        for (EventBatch batch : page.batches()) {
+            batch.events().forEach(event -> consumer.accept(event.data()));
+        }
+        follow(page.throughIndex());
+    }
+
+    private void failed(Throwable failure) {
+        if (closed) {
+            return;
+        }
+        if (!warned && !Retry.isTransient(failure) && !(failure instanceof EventsCompacted)) {
+            warned = true;
+            LOG.warn(
+                    "Cannot follow {}, so waiters and observers are delayed; retrying: {}",
+                    topic,
+                    failure.toString());
+        }
+        connection.after(delayNanos, this::read);
+        delayNanos = Math.min(2 * delayNanos, MAX_DELAY_NANOS);
+    }
+}

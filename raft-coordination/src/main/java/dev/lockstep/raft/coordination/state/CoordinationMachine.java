@@ -1,0 +1,134 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PublishingStateMachine;
+import dev.lockstep.raft.spi.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The state machine of a coordination group. It routes requests to its structures and issues
+ * tokens.
+ */
+public final class CoordinationMachine implements PublishingStateMachine {
+    private static final int SNAPSHOT_VERSION = 1;
+
+    /**
+     * A recovery raises the term to Unix milliseconds, which leaves 2^20 tokens for each of them.
+     */
+    private static final int TOKEN_TERM_SHIFT = 20;
+
+    /** Keeps tokens from overflowing after a recovery with an extreme term floor. */
+    private static final long MAX_TOKEN_TERM = 8_000_000_000_000L;
+
+    private final Map<Integer, Structure> structures = new TreeMap<>();
+    private final LeaseTable leases = new LeaseTable();
+    private long lastToken;
+
+    public CoordinationMachine() {
+        structures.put(Wire.LEASES, leases);
+        structures.put(Wire.PERMITS, new PermitTable());
+    }
+
+    public LeaseTable leases() {
+        return leases;
+    }
+
+    @Override
+    public Payload apply(Command command, EventSink events) {
+        Structure.Operation operation;
+        try {
+            operation = Wire.decode(command.payload(), in -> structure(in).decode(in));
+        } catch (IllegalArgumentException e) {
+            return Wire.rejected(String.valueOf(e.getMessage()));
+        }
+        return Wire.accepted(operation.apply(new CommandContext(command, events)));
+    }
+
+    @Override
+    public Payload query(Payload query) {
+        return Wire.decode(query, in -> structure(in).query(in));
+    }
+
+    private Structure structure(DataInputStream in) throws IOException {
+        int id = in.readUnsignedByte();
+        Structure structure = structures.get(id);
+        if (structure == null) {
+            throw new IllegalArgumentException("unknown structure " + id);
+        }
+        return structure;
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        long token = lastToken;
+        List<SnapshotSource> sections =
+                structures.values().stream().map(Structure::snapshot).toList();
+        return out -> {
+            out.writeByte(SNAPSHOT_VERSION);
+            out.writeLong(token);
+            for (SnapshotSource section : sections) {
+                section.writeTo(out);
+            }
+        };
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        int version = in.readUnsignedByte();
+        if (version != SNAPSHOT_VERSION) {
+            throw new IOException(
+                    "unknown coordination snapshot version "
+                            + version
+                            + "; upgrade this host, or check that the group is a coordination group");
+        }
+        lastToken = in.readLong();
+        for (Structure structure : structures.values()) {
+            structure.restore(in);
+        }
+    }
+
+    private final class CommandContext implements Structure.Context {
+        private final Command command;
+        private final EventSink events;
+
+        CommandContext(Command command, EventSink events) {
+            this.command = command;
+            this.events = events;
+        }
+
+        @Override
+        public Command command() {
+            return command;
+        }
+
+        @Override
+        public EventSink events() {
+            return events;
+        }
+
+        @Override
+        public boolean leaseExists(long lease) {
+            return leases.view().containsKey(lease);
+        }
+
+        @Override
+        public long nextToken() {
+            long term = Math.min(command.position().term(), MAX_TOKEN_TERM);
+            lastToken = Math.max(lastToken + 1, term << TOKEN_TERM_SHIFT);
+            return lastToken;
+        }
+
+        @Override
+        public void endLease(long lease) {
+            if (leaseExists(lease)) {
+                structures.values().forEach(structure -> structure.leaseEnded(lease, this));
+            }
+        }
+    }
+}

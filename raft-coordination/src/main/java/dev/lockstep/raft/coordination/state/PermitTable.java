@@ -1,0 +1,268 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.coordination.state.PermitQueue.Ticket;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The permit queues behind locks, elections and semaphores.
+ *
+ * <p>Commands may be duplicated and reordered. A lease and a sequence number identify an
+ * acquisition, and a number that was released or denied is never granted afterwards. Each command
+ * carries a floor, below which its client awaits no response, so only the finished numbers from the
+ * floor on are stored.
+ */
+public final class PermitTable implements Structure {
+    // Responses to an acquisition. A positive response is a token.
+    public static final long QUEUED = 0;
+    public static final long DENIED = -1;
+    public static final long NO_LEASE = -2;
+    public static final long OTHER_CAPACITY = -3;
+
+    private static final int ACQUIRE = 1;
+    private static final int RELEASE = 2;
+    private static final int STATUS = 3;
+    private static final int GRANTS = 4;
+
+    private final Map<String, PermitQueue> queues = new TreeMap<>();
+    private final Map<Long, Owner> owners = new TreeMap<>();
+
+    private static final class Owner {
+        final Map<Long, Ticket> tickets = new TreeMap<>();
+        final NavigableSet<Long> finished = new TreeSet<>();
+        long floor;
+    }
+
+    public static Payload acquire(
+            long lease, long sequence, PermitRequest request, long floor, boolean wait) {
+        return Wire.request(
+                Wire.PERMITS,
+                ACQUIRE,
+                out -> {
+                    new Ticket(lease, sequence, request).write(out);
+                    out.writeLong(floor);
+                    out.writeBoolean(wait);
+                });
+    }
+
+    /** Encodes a command that ends an acquisition, whether it holds, waits or has yet to arrive. */
+    public static Payload release(long lease, long sequence, long floor) {
+        return Wire.request(
+                Wire.PERMITS,
+                RELEASE,
+                out -> {
+                    out.writeLong(lease);
+                    out.writeLong(sequence);
+                    out.writeLong(floor);
+                });
+    }
+
+    /** Encodes a query for a {@link QueueStatus}. */
+    public static Payload status(String queue) {
+        return Wire.request(Wire.PERMITS, STATUS, out -> out.writeUTF(queue));
+    }
+
+    /**
+     * Encodes a query for a lease's grants: a list in which sequence numbers and tokens alternate.
+     */
+    public static Payload grants(long lease) {
+        return Wire.request(Wire.PERMITS, GRANTS, out -> out.writeLong(lease));
+    }
+
+    public static String grantTopic(long lease) {
+        return "l/" + lease + "/";
+    }
+
+    /** The length keeps one election's topic from being a prefix of another's. */
+    public static String electionTopic(String queue) {
+        return "e/" + queue.length() + "/" + queue;
+    }
+
+    @Override
+    public Operation decode(DataInputStream in) throws IOException {
+        int operation = in.readUnsignedByte();
+        if (operation == ACQUIRE) {
+            Ticket ticket = Ticket.read(in);
+            long floor = in.readLong();
+            boolean wait = in.readBoolean();
+            return context -> Payload.of(onAcquire(ticket, floor, wait, context));
+        }
+        if (operation == RELEASE) {
+            long lease = in.readLong();
+            long sequence = in.readLong();
+            long floor = in.readLong();
+            return context -> {
+                if (context.leaseExists(lease)) {
+                    onRelease(owner(lease, floor), sequence, context);
+                }
+                return Payload.EMPTY;
+            };
+        }
+        throw new IllegalArgumentException("unknown permit command " + operation);
+    }
+
+    private long onAcquire(Ticket ticket, long floor, boolean wait, Context context) {
+        if (!context.leaseExists(ticket.lease())) {
+            return NO_LEASE;
+        }
+        Owner owner = owner(ticket.lease(), floor);
+        Ticket known = owner.tickets.get(ticket.sequence());
+        if (known != null) {
+            return queueOf(known).token(known);
+        }
+        if (ticket.sequence() < owner.floor || owner.finished.contains(ticket.sequence())) {
+            return DENIED;
+        }
+        PermitQueue queue = queueOf(ticket);
+        boolean sameCapacity = queue.capacity() == ticket.request().capacity();
+        boolean admitted = queue.admits(ticket);
+        if (!sameCapacity || !(admitted || wait)) {
+            owner.finished.add(ticket.sequence());
+            return sameCapacity ? DENIED : OTHER_CAPACITY;
+        }
+        long token = admitted ? context.nextToken() : QUEUED;
+        owner.tickets.put(ticket.sequence(), ticket);
+        queue.add(ticket, token);
+        if (admitted) {
+            announce(ticket.request().queue(), queue, context);
+        }
+        return token;
+    }
+
+    private void onRelease(Owner owner, long sequence, Context context) {
+        if (sequence >= owner.floor) {
+            owner.finished.add(sequence);
+        }
+        Ticket ticket = owner.tickets.remove(sequence);
+        if (ticket != null) {
+            remove(List.of(ticket), context);
+        }
+    }
+
+    @Override
+    public void leaseEnded(long lease, Context context) {
+        Owner owner = owners.remove(lease);
+        if (owner != null) {
+            remove(owner.tickets.values(), context);
+        }
+    }
+
+    /** Removes all tickets before promoting waiters, so that none of them is promoted. */
+    private void remove(Collection<Ticket> tickets, Context context) {
+        Map<String, QueueStatus> before = new TreeMap<>();
+        for (Ticket ticket : tickets) {
+            PermitQueue queue = queueOf(ticket);
+            before.putIfAbsent(ticket.request().queue(), queue.status());
+            queue.remove(ticket);
+        }
+        before.forEach((name, status) -> promote(name, status, context));
+    }
+
+    private void promote(String name, QueueStatus before, Context context) {
+        PermitQueue queue = Objects.requireNonNull(queues.get(name));
+        for (Ticket next = queue.pollAdmissible(); next != null; next = queue.pollAdmissible()) {
+            long token = context.nextToken();
+            queue.add(next, token);
+            List<Long> grant = List.of(next.sequence(), token);
+            context.events()
+                    .publish(
+                            grantTopic(next.lease()),
+                            Wire.encode(out -> Wire.writeLongs(out, grant)));
+        }
+        if (!queue.status().equals(before)) {
+            announce(name, queue, context);
+        }
+        if (queue.isEmpty()) {
+            queues.remove(name);
+        }
+    }
+
+    private static void announce(String name, PermitQueue queue, Context context) {
+        if (name.startsWith(PermitRequest.ELECTION)) {
+            context.events().publish(electionTopic(name), queue.status().encode());
+        }
+    }
+
+    private Owner owner(long lease, long floor) {
+        Owner owner = owners.computeIfAbsent(lease, id -> new Owner());
+        owner.floor = Math.max(owner.floor, floor);
+        owner.finished.headSet(owner.floor).clear();
+        return owner;
+    }
+
+    private PermitQueue queueOf(Ticket ticket) {
+        PermitRequest request = ticket.request();
+        return queues.computeIfAbsent(request.queue(), name -> new PermitQueue(request.capacity()));
+    }
+
+    @Override
+    public Payload query(DataInputStream in) throws IOException {
+        int operation = in.readUnsignedByte();
+        if (operation == STATUS) {
+            PermitQueue queue = queues.get(in.readUTF());
+            return (queue == null ? QueueStatus.FREE : queue.status()).encode();
+        }
+        if (operation != GRANTS) {
+            throw new IllegalArgumentException("unknown permit query " + operation);
+        }
+        List<Long> grants = new ArrayList<>();
+        for (Ticket ticket : owners.getOrDefault(in.readLong(), new Owner()).tickets.values()) {
+            long token = queueOf(ticket).token(ticket);
+            if (token != QUEUED) {
+                grants.add(ticket.sequence());
+                grants.add(token);
+            }
+        }
+        return Wire.encode(out -> Wire.writeLongs(out, grants));
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        Payload ownerBytes = Wire.encode(this::writeOwners);
+        Map<Ticket, Long> tokens = new LinkedHashMap<>();
+        queues.values().forEach(queue -> queue.copyTo(tokens));
+        return out -> {
+            out.write(ownerBytes.toByteArray());
+            out.writeInt(tokens.size());
+            for (Map.Entry<Ticket, Long> entry : tokens.entrySet()) {
+                entry.getKey().write(out);
+                out.writeLong(entry.getValue());
+            }
+        };
+    }
+
+    private void writeOwners(DataOutputStream out) throws IOException {
+        out.writeInt(owners.size());
+        for (Map.Entry<Long, Owner> entry : owners.entrySet()) {
+            out.writeLong(entry.getKey());
+            out.writeLong(entry.getValue().floor);
+            Wire.writeLongs(out, entry.getValue().finished);
+        }
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        owners.clear();
+        queues.clear();
+        for (int left = in.readInt(); left > 0; left--) {
+            owner(in.readLong(), in.readLong()).finished.addAll(Wire.readLongs(in));
+        }
+        for (int left = in.readInt(); left > 0; left--) {
+            Ticket ticket = Ticket.read(in);
+            owner(ticket.lease(), 0).tickets.put(ticket.sequence(), ticket);
+            queueOf(ticket).add(ticket, in.readLong());
+        }
+    }
+}
