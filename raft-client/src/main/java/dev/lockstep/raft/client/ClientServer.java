@@ -2,6 +2,7 @@ package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.io.IOException;
@@ -240,7 +241,9 @@ public final class ClientServer implements AutoCloseable {
         private ServerSecurity security(RaftHost host) throws IOException {
             ServerSecurity security =
                     new ServerSecurity(
-                            tls == null ? null : ClientPortTls.forServer(tls),
+                            tls == null
+                                    ? null
+                                    : ClientPortTls.forServer(NettyTransport.keySources(tls)),
                             tls != null && clientCertificates,
                             authorizer == null ? (client, group, operation) -> true : authorizer);
             String conflict = security.conflictWithPeers(host, List.of());

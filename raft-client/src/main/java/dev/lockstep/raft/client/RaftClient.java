@@ -8,6 +8,7 @@ import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import java.io.IOException;
@@ -196,7 +197,7 @@ public final class RaftClient implements AutoCloseable {
         private @Nullable ClientPortTls loadTls() {
             try {
                 if (tls != null) {
-                    return ClientPortTls.forClient(tls);
+                    return ClientPortTls.forClient(NettyTransport.keySources(tls));
                 }
                 return trusted == null ? null : ClientPortTls.forClient(trusted);
             } catch (IOException e) {

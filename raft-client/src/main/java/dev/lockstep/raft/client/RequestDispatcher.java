@@ -14,13 +14,16 @@ import dev.lockstep.raft.node.SessionRelay;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Authorizes the requests of one connection and runs them on the host. Runs on the event loop. */
 final class RequestDispatcher {
@@ -35,6 +38,8 @@ final class RequestDispatcher {
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
     private final Map<String, Rejection> rejections = new HashMap<>();
     private final Map<Long, CompletableFuture<?>> parked = new HashMap<>();
+    private final Set<String> described = new HashSet<>();
+    private @Nullable String lastValidGroup;
     private boolean authorized;
     private int running;
 
@@ -70,6 +75,18 @@ final class RequestDispatcher {
         }
     }
 
+    /** Sends the members of the client's groups, which may have changed since its last probe. */
+    void refer() {
+        for (String group : described) {
+            try {
+                responses.accept(
+                        0L, ServedGroup.find(server.host(), group).describe(server.host()));
+            } catch (NotDone e) {
+                ServerRuntime.LOG.debug("Cannot refer client {} to other hosts", client, e);
+            }
+        }
+    }
+
     void close() {
         List.copyOf(parked.keySet()).forEach(this::cancel);
     }
@@ -86,6 +103,7 @@ final class RequestDispatcher {
                     batchGroups.computeIfAbsent(
                             request.group(), name -> ServedGroup.find(server.host(), name));
             if (request instanceof Request.Describe) {
+                described.add(request.group());
                 responses.accept(id, served.describe(server.host()));
                 return;
             }
@@ -110,7 +128,10 @@ final class RequestDispatcher {
     }
 
     private void authorize(Request.ToGroup request) {
-        String group = GroupId.of(request.group()).name();
+        String group = request.group();
+        if (!group.equals(lastValidGroup)) {
+            lastValidGroup = GroupId.of(group).name();
+        }
         Authorizer.Operation operation = Authorizer.Operation.PROPOSE;
         if (request instanceof Request.Read) {
             operation = Authorizer.Operation.READ;
@@ -143,7 +164,7 @@ final class RequestDispatcher {
                 && request instanceof Request.Propose proposal
                 && proposal.epoch() == earlier.epoch) {
             throw earlier.cause; // if this one succeeded, the earlier one could not be retried in
-                                 // order
+            // order
         }
         if (needsLeader(request)) {
             served.requireLeader();

@@ -38,6 +38,12 @@ final class ServerConnection extends FrameHandler {
         return dispatcher == null && remote.getAddress().equals(address);
     }
 
+    void refer() {
+        if (dispatcher != null) {
+            dispatcher.refer();
+        }
+    }
+
     boolean isBusy() {
         return dispatcher != null && dispatcher.isBusy();
     }

@@ -181,6 +181,7 @@ final class ServerRuntime {
         if (closing.getAndSet(true)) {
             return;
         }
+        loop.execute(() -> connections.forEach(ServerConnection::refer));
         if (!loop.inLoop()) {
             CompletableFuture<Boolean> drained = new CompletableFuture<>();
             loop.execute(() -> drain(drained));

@@ -10,9 +10,14 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
@@ -25,8 +30,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -40,7 +47,9 @@ final class TestCluster implements AutoCloseable {
     final Map<String, String> peers = new TreeMap<>();
     final RaftOptions.Builder options =
             RaftOptions.defaults().with().electionTimeout(Duration.ofMillis(300));
-    Function<String, NettyTransport> transports = node -> NettyTransport.plaintext();
+    final Set<String> partitioned = ConcurrentHashMap.newKeySet();
+    Function<String, Transport> transports =
+            node -> new Partitionable(node, NettyTransport.plaintext(), partitioned);
     private final List<RaftClient> clients = new ArrayList<>();
     private final Path directory;
 
@@ -77,6 +86,36 @@ final class TestCluster implements AutoCloseable {
         @Override
         public void restore(DataInputStream in) throws IOException {
             count = in.readLong();
+        }
+    }
+
+    private record Partitionable(String node, Transport real, Set<String> partitioned)
+            implements Transport {
+        @Override
+        public void start(HostIdentity self, Peers peers, Receiver receiver) throws IOException {
+            real.start(self, peers, receiver);
+        }
+
+        @Override
+        public EventLoop loop() {
+            return real.loop();
+        }
+
+        @Override
+        public boolean send(NodeId to, Envelope envelope) {
+            return partitioned.contains(node)
+                    || partitioned.contains(to.value())
+                    || real.send(to, envelope);
+        }
+
+        @Override
+        public void flush() {
+            real.flush();
+        }
+
+        @Override
+        public void close() {
+            real.close();
         }
     }
 

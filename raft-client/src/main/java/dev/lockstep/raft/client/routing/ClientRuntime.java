@@ -15,6 +15,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +37,7 @@ public final class ClientRuntime {
     private static final long TICK_MILLIS = 20;
     private static final long DRAIN_MILLIS = 1000;
     private static final long DRAIN_POLL_NANOS = 2_000_000;
+    private static final int MAX_REFERRALS = 16;
     private static final long MAX_PENDING_BYTES = 64 << 20;
 
     private final ClientSettings settings;
@@ -50,6 +52,7 @@ public final class ClientRuntime {
     private final Map<String, GroupCalls> groups = new HashMap<>();
     private final Map<Address, Connection> connections = new HashMap<>();
     private final Set<RemoteSession> sessions = new HashSet<>();
+    private final Set<Address> referrals = new LinkedHashSet<>();
     private boolean stopped;
 
     public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
@@ -172,19 +175,27 @@ public final class ClientRuntime {
     Connection connection(Address address) {
         Connection connection = connections.get(address);
         if (connection == null || connection.isClosed()) {
-            connection = new Connection(address, settings, loop);
+            connection = new Connection(address, settings, loop, this::referred);
             connections.put(address, connection);
             lookups.execute(connection::open);
         }
         return connection;
     }
 
-    /** Returns the members of all groups, which outlast the seeds. */
-    List<Address> knownHosts() {
-        return groups.values().stream()
-                .flatMap(group -> group.members().stream())
-                .distinct()
-                .toList();
+    /** Remembers a host that a closing server has named. */
+    private void referred(Address host) {
+        referrals.remove(host);
+        referrals.add(host);
+        if (referrals.size() > MAX_REFERRALS) {
+            referrals.remove(referrals.iterator().next());
+        }
+    }
+
+    /** Returns the hosts learned for any group, which outlast the seeds. */
+    Set<Address> knownHosts() {
+        Set<Address> hosts = new LinkedHashSet<>(referrals);
+        groups.values().forEach(group -> hosts.addAll(group.members()));
+        return hosts;
     }
 
     private void tick() {

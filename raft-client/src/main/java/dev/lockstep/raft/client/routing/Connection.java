@@ -35,6 +35,7 @@ final class Connection extends FrameHandler {
     private final Address address;
     private final ClientSettings settings;
     private final NetworkLoop loop;
+    private final Consumer<Address> referrals;
     private final Map<Long, Consumer<Response>> pending = new LinkedHashMap<>();
     private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
     private Response.@Nullable Welcome welcome;
@@ -46,10 +47,15 @@ final class Connection extends FrameHandler {
     private long unusedMillis;
     private long unsentBytes;
 
-    Connection(Address address, ClientSettings settings, NetworkLoop loop) {
+    Connection(
+            Address address,
+            ClientSettings settings,
+            NetworkLoop loop,
+            Consumer<Address> referrals) {
         this.address = address;
         this.settings = settings;
         this.loop = loop;
+        this.referrals = referrals;
     }
 
     Address address() {
@@ -161,6 +167,8 @@ final class Connection extends FrameHandler {
             Consumer<Response> handler = pending.remove(id);
             if (handler != null) {
                 handler.accept(response);
+            } else if (response instanceof Response.View view) {
+                view.members().forEach(referrals);
             }
         } else if (response instanceof Response.Welcome first) {
             greet(first);

@@ -26,11 +26,13 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     public static final int MAX_RESPONSE_BYTES = 256 << 20;
 
     private static final int HEADER_BYTES = 8;
+    private static final int MIN_BATCH_BYTES = 256;
     private static final int BATCH_BYTES = 64 << 10;
 
     private final CRC32C crc = new CRC32C();
     private @Nullable Channel channel;
     private @Nullable ByteBuf batch;
+    private int nextBatchBytes = MIN_BATCH_BYTES;
 
     /** Returns the largest frame that the other end may send now. */
     protected abstract int maxFrameBytes();
@@ -80,7 +82,7 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
         ByteBuf out = batch;
         if (out == null) {
             channel.eventLoop().execute(this::flush);
-            out = channel.alloc().ioBuffer();
+            out = channel.alloc().ioBuffer(nextBatchBytes);
             batch = out;
         }
         int start = out.writerIndex();
@@ -95,7 +97,10 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
 
     private int checksum(ByteBuf buffer, int from, int length) {
         crc.reset();
-        crc.update(buffer.nioBuffer(from, length));
+        crc.update(
+                buffer.nioBufferCount() == 1
+                        ? buffer.internalNioBuffer(from, length)
+                        : buffer.nioBuffer(from, length));
         return (int) crc.getValue();
     }
 
@@ -107,6 +112,7 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
         }
         batch = null;
         int bytes = out.readableBytes();
+        nextBatchBytes = Math.max(MIN_BATCH_BYTES, Math.min(bytes, BATCH_BYTES));
         unsentChanged(bytes);
         var unused =
                 target.writeAndFlush(out)
@@ -115,7 +121,7 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
                                     unsentChanged(-bytes);
                                     if (!written
                                             .isSuccess()) { // a later task, so that write() never
-                                                            // calls back into its caller
+                                        // calls back into its caller
                                         target.eventLoop()
                                                 .execute(
                                                         () ->

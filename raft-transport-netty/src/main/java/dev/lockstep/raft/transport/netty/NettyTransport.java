@@ -149,8 +149,11 @@ public final class NettyTransport implements Transport {
         started.listen(lookup);
     }
 
-    /** Unwraps the key stores, whose secrets are visible only in this package. */
-    static KeySources keySources(TlsOptions tls) {
+    /**
+     * Returns an opaque handle through which Lockstep's own modules load keys. Not for
+     * applications.
+     */
+    public static KeySources keySources(TlsOptions tls) {
         return new KeySources(tls, unwrap(tls.keyStore()), unwrap(tls.trustStore()));
     }
 

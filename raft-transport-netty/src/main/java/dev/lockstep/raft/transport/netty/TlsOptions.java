@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty;
 
-import dev.lockstep.raft.transport.netty.tls.KeySources;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
@@ -168,15 +167,6 @@ public record TlsOptions(
     /** Returns a copy with this rule for matching certificates to nodes. */
     public TlsOptions withNaming(CertificateNaming rule) {
         return withSettings(protocols, ciphers, reloadInterval, rule);
-    }
-
-    /**
-     * Returns an opaque handle through which Lockstep's own modules load the keys. Not for
-     * applications.
-     */
-    @SuppressWarnings("exports")
-    public KeySources sources() {
-        return NettyTransport.keySources(this);
     }
 
     private TlsOptions withSources(@Nullable Store keys, Path trustFile, @Nullable Store trust) {

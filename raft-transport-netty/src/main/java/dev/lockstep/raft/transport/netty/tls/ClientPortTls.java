@@ -39,12 +39,12 @@ public final class ClientPortTls {
         current = loader.load(null);
     }
 
-    public static ClientPortTls forServer(TlsOptions options) throws IOException {
-        return withKey(options, Credentials::accepting);
+    public static ClientPortTls forServer(KeySources sources) throws IOException {
+        return withKey(sources, Credentials::accepting);
     }
 
-    public static ClientPortTls forClient(TlsOptions options) throws IOException {
-        return withKey(options, Credentials::dialling);
+    public static ClientPortTls forClient(KeySources sources) throws IOException {
+        return withKey(sources, Credentials::dialling);
     }
 
     /** Creates the credentials of a client that has no certificate. */
@@ -66,12 +66,13 @@ public final class ClientPortTls {
                 });
     }
 
-    private static ClientPortTls withKey(TlsOptions options, Function<Credentials, SslContext> side)
+    private static ClientPortTls withKey(KeySources sources, Function<Credentials, SslContext> side)
             throws IOException {
+        TlsOptions options = sources.options();
         return new ClientPortTls(
                 options,
                 previous -> {
-                    KeyMaterial next = KeyMaterial.read(options.sources());
+                    KeyMaterial next = KeyMaterial.read(sources);
                     if (previous != null && previous.source.equals(next)) {
                         return previous;
                     }

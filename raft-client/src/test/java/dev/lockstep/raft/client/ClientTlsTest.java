@@ -1,0 +1,166 @@
+package dev.lockstep.raft.client;
+
+import static dev.lockstep.raft.client.TestCluster.failure;
+import static dev.lockstep.raft.client.TestCluster.seeded;
+import static dev.lockstep.raft.client.TestCluster.until;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class ClientTlsTest {
+    private static final Payload X = Payload.of("x");
+    private final Map<String, KeyPair> keys = new HashMap<>();
+    @TempDir Path directory;
+    private TestCluster cluster;
+    private Path peerCa;
+    private Path clientCa;
+    private TlsOptions host;
+    private TlsOptions billing;
+
+    @BeforeEach
+    void start() throws Exception {
+        peerCa = issue("peer-ca", "peer-ca");
+        clientCa = issue("client-ca", "client-ca");
+        host = TlsOptions.of(issue("n1", "peer-ca"), peerCa);
+        billing = TlsOptions.of(issue("billing", "client-ca"), peerCa);
+        cluster = new TestCluster(directory);
+        cluster.transports = node -> NettyTransport.tls(node.equals("n1") ? host : billing);
+        cluster.start("n1");
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        cluster.close();
+    }
+
+    @Test
+    void clientCertificateIsAcceptedOnlyOnTheClientPort() throws Exception {
+        String seed =
+                cluster.serve(
+                        "n1",
+                        ClientServer.builder()
+                                .tls(host.withTrusted(clientCa))
+                                .authorizer(
+                                        (client, group, operation) ->
+                                                client.name().equals("CN=billing")));
+        assertThat(cluster.remote(seeded(seed).tls(billing)).propose(X).get().asLong())
+                .isEqualTo(1);
+        for (RaftClient.Builder refused :
+                List.of(
+                        seeded(seed).tls(peerCa),
+                        seeded(seed).tls(host),
+                        seeded(seed).tls(billing.withTrusted(clientCa)))) {
+            assertThat(failure(cluster.remote(refused).propose(X)))
+                    .isInstanceOf(NotDone.class)
+                    .hasMessageContaining("TLS handshake failed");
+        }
+
+        cluster.reserve("billing");
+        cluster.host("billing");
+        until(() -> cluster.hosts.get("n1").status().toString().contains("CN=billing"));
+        assertThat(cluster.hosts.get("n1").status().toString())
+                .contains("PEER_AUTH_FAILED", "isn't trusted");
+    }
+
+    @Test
+    void serverRefusesAClientCaThatPeersTrust() throws Exception {
+        for (Path shared : List.of(peerCa, issue("intermediate-ca", "peer-ca"))) {
+            assertThatThrownBy(
+                            () ->
+                                    cluster.serve(
+                                            "n1",
+                                            ClientServer.builder().tls(host.withTrusted(shared))))
+                    .hasMessageContaining("could act as a peer");
+        }
+        String seed = cluster.serve("n1", ClientServer.builder().tls(host.withTrusted(clientCa)));
+        Files.writeString(peerCa, Files.readString(peerCa) + Files.readString(clientCa));
+        ((NettyTransport) cluster.hosts.get("n1").transport()).reloadCertificates();
+        assertThat(failure(cluster.remote(seeded(seed).tls(billing)).propose(X)))
+                .hasMessageContaining("could act as a peer");
+    }
+
+    @Test
+    void tokensReplaceClientCertificates() throws Exception {
+        ClientServer.Builder server = ClientServer.builder().tls(host).clientCertificates(false);
+        assertThatThrownBy(() -> cluster.serve("n1", server))
+                .hasMessageContaining("set an authorizer");
+        String seed =
+                cluster.serve(
+                        "n1",
+                        server.authorizer((client, group, operation) -> client.hasToken("right")));
+        assertThat(
+                        cluster.remote(seeded(seed).tls(peerCa).token("right"))
+                                .propose(X)
+                                .get()
+                                .asLong())
+                .isEqualTo(1);
+        assertThat(failure(cluster.remote(seeded(seed).tls(peerCa).token("wrong")).propose(X)))
+                .hasMessageContaining("not authorized");
+    }
+
+    /** Writes a certificate, with its key unless the name ends in "-ca". */
+    private Path issue(String name, String issuer) throws Exception {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(256);
+        KeyPair pair = generator.generateKeyPair();
+        keys.put(name, pair);
+        boolean ca = name.endsWith("-ca");
+        Instant now = Instant.now();
+        byte[] certificate =
+                new JcaX509v3CertificateBuilder(
+                                new X500Name("CN=" + issuer),
+                                BigInteger.valueOf(keys.size()),
+                                Date.from(now.minusSeconds(60)),
+                                Date.from(now.plus(Duration.ofDays(30))),
+                                new X500Name("CN=" + name),
+                                pair.getPublic())
+                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(ca))
+                        .addExtension(
+                                Extension.subjectAlternativeName,
+                                false,
+                                new GeneralNames(new GeneralName(GeneralName.dNSName, name)))
+                        .build(
+                                new JcaContentSignerBuilder("SHA256withECDSA")
+                                        .build(keys.get(issuer).getPrivate()))
+                        .getEncoded();
+        return Files.writeString(
+                directory.resolve(name + ".pem"),
+                pem("CERTIFICATE", certificate)
+                        + (ca ? "" : pem("PRIVATE KEY", pair.getPrivate().getEncoded())));
+    }
+
+    private static String pem(String label, byte[] der) {
+        return "-----BEGIN %s-----\n%s\n-----END %s-----\n"
+                .formatted(label, Base64.getMimeEncoder().encodeToString(der), label);
+    }
+}

@@ -1,0 +1,42 @@
+package dev.lockstep.raft.client.routing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.model.Payload;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ProposalOrderTest {
+    private final ProposalOrder order = new ProposalOrder();
+    private final Connection one = new Connection(null, null, null, null);
+    private final Connection other = new Connection(null, null, null, null);
+
+    private Call send(long position) {
+        Call call = new Call(new Request.Propose("g", 0, Payload.EMPTY), response -> {});
+        call.order = position;
+        order.add(call);
+        assertThat(order.next(one)).isSameAs(call);
+        order.sent();
+        return call;
+    }
+
+    @Test
+    void retriesWaitForProposalsInFlightAndNeverFollowALaterSuccess() {
+        Call first = send(1);
+        Call second = send(2);
+        Call third = send(3);
+        for (Call rejected : List.of(third, first)) {
+            order.attemptEnded();
+            order.retry(rejected);
+        }
+        assertThat(order.next(one)).isNull();
+        assertThat(order.next(other)).isNull();
+        order.attemptEnded();
+        order.succeeded(second);
+        assertThat(order.next(other)).isSameAs(first);
+        assertThat(order.isOvertaken(first)).isTrue();
+        assertThat(order.next(other)).isSameAs(third);
+        assertThat(order.isOvertaken(third)).isFalse();
+    }
+}
