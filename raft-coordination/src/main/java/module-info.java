@@ -5,4 +5,5 @@ module dev.lockstep.raft.coordination {
     requires static org.jspecify;
 
     exports dev.lockstep.raft.coordination;
+    exports dev.lockstep.raft.coordination.map;
 }

@@ -108,6 +108,27 @@ public final class Coordination implements AutoCloseable {
         return new QueueLock(Wire.checkName(name), permits, holds);
     }
 
+    /** Returns a map. */
+    public DistributedMap map(String name) {
+        return new DistributedMap(connection, name);
+    }
+
+    /** Returns an atomic long. */
+    public DistributedLong atomicLong(String name) {
+        return new DistributedLong(connection, name);
+    }
+
+    /**
+     * Returns a token bucket. Callers share a bucket if all four arguments are equal.
+     *
+     * @param capacity the largest burst, from 1 to 1,000,000,000 tokens
+     * @param refill the tokens added evenly over each period, in the same range
+     * @param period whole milliseconds, from 1 ms to 31 days
+     */
+    public RateLimiter rateLimiter(String name, int capacity, int refill, Duration period) {
+        return new RateLimiter(connection, name, capacity, refill, period);
+    }
+
     /** Returns an election. */
     public LeaderElection election(String name) {
         return new QueueElection(Wire.checkName(name), connection, permits);

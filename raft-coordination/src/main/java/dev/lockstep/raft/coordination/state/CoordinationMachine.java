@@ -28,11 +28,15 @@ public final class CoordinationMachine implements PublishingStateMachine {
 
     private final Map<Integer, Structure> structures = new TreeMap<>();
     private final LeaseTable leases = new LeaseTable();
+    private final BucketTable buckets = new BucketTable();
     private long lastToken;
 
     public CoordinationMachine() {
         structures.put(Wire.LEASES, leases);
         structures.put(Wire.PERMITS, new PermitTable());
+        structures.put(MapFormat.ID, new MapTable());
+        structures.put(CounterTable.ID, new CounterTable());
+        structures.put(BucketTable.ID, buckets);
     }
 
     public LeaseTable leases() {
@@ -47,6 +51,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
         } catch (IllegalArgumentException e) {
             return Wire.rejected(String.valueOf(e.getMessage()));
         }
+        buckets.evictFull(command.timestampMillis());
         return Wire.accepted(operation.apply(new CommandContext(command, events)));
     }
 

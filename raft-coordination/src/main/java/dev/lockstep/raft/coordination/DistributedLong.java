@@ -1,0 +1,104 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.state.CounterTable;
+import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A linearizable {@code long} that starts at zero and wraps on overflow. Thread-safe.
+ *
+ * <p>Internal retries never apply a write twice. Calls fail with {@link NotDone} or {@link
+ * OutcomeUnknown}.
+ */
+public final class DistributedLong {
+    private final Connection connection;
+    private final String name;
+
+    DistributedLong(Connection connection, String name) {
+        this.connection = connection;
+        this.name = Wire.checkName(name);
+    }
+
+    /** Returns the value. */
+    public long get() {
+        return connection.await(read());
+    }
+
+    /** Sets the value. Zero removes the name from the group's state. */
+    public void set(long value) {
+        getAndSet(value);
+    }
+
+    /** Sets the value and returns the previous one. */
+    public long getAndSet(long value) {
+        return connection.await(write(CounterTable.set(name, value)));
+    }
+
+    /** Adds to the value and returns the previous one. */
+    public long getAndAdd(long delta) {
+        return connection.await(write(CounterTable.add(name, delta)));
+    }
+
+    /** Adds to the value and returns the sum. */
+    public long addAndGet(long delta) {
+        return getAndAdd(delta) + delta;
+    }
+
+    /** Adds one and returns the previous value. */
+    public long getAndIncrement() {
+        return getAndAdd(1);
+    }
+
+    /** Adds one and returns the new value. */
+    public long incrementAndGet() {
+        return addAndGet(1);
+    }
+
+    /** Subtracts one and returns the new value. */
+    public long decrementAndGet() {
+        return addAndGet(-1);
+    }
+
+    /** Sets the value if it equals {@code expected}, and returns whether it did. */
+    public boolean compareAndSet(long expected, long value) {
+        return connection.await(swap(expected, value));
+    }
+
+    /** Reads like {@link #get} without blocking. */
+    public CompletableFuture<Long> getAsync() {
+        return connection.expose(read());
+    }
+
+    /** Writes like {@link #getAndSet} without blocking. */
+    public CompletableFuture<Long> getAndSetAsync(long value) {
+        return connection.expose(write(CounterTable.set(name, value)));
+    }
+
+    /** Writes like {@link #addAndGet} without blocking. */
+    public CompletableFuture<Long> addAndGetAsync(long delta) {
+        return connection.expose(
+                write(CounterTable.add(name, delta)).thenApply(previous -> previous + delta));
+    }
+
+    /** Writes like {@link #compareAndSet} without blocking. */
+    public CompletableFuture<Boolean> compareAndSetAsync(long expected, long value) {
+        return connection.expose(swap(expected, value));
+    }
+
+    private CompletableFuture<Boolean> swap(long expected, long value) {
+        return write(CounterTable.compareAndSet(name, expected, value))
+                .thenApply(previous -> previous == expected);
+    }
+
+    private CompletableFuture<Long> read() {
+        return connection.read(CounterTable.get(name)).thenApply(read -> read.answer().asLong());
+    }
+
+    private CompletableFuture<Long> write(Payload command) {
+        return connection.submit(command).thenApply(Payload::asLong);
+    }
+}

@@ -1,0 +1,80 @@
+package dev.lockstep.raft.coordination.client;
+
+import dev.lockstep.raft.coordination.map.KeyValue;
+import dev.lockstep.raft.coordination.map.Listing;
+import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.model.EventBatch;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lists a prefix at one revision, although the group keeps no old values: it reads page after page,
+ * and then replays the changes between the first page and the last.
+ */
+public final class MapScan {
+    private final Connection connection;
+    private final String map;
+    private final String prefix;
+    private final NavigableMap<String, KeyValue> entries = new TreeMap<>();
+    private long firstRevision = Long.MAX_VALUE;
+
+    private MapScan(Connection connection, String map, String prefix) {
+        this.connection = connection;
+        this.map = map;
+        this.prefix = prefix;
+    }
+
+    public static CompletableFuture<Listing> list(
+            Connection connection, String map, String prefix) {
+        return new MapScan(connection, map, prefix).readAfter("");
+    }
+
+    private CompletableFuture<Listing> readAfter(String key) {
+        return connection
+                .read(MapFormat.pageQuery(map, prefix, key, Integer.MAX_VALUE))
+                .thenApply(MapFormat::page)
+                .thenCompose(this::add);
+    }
+
+    private CompletableFuture<Listing> add(MapFormat.Page page) {
+        Listing listing = page.listing();
+        if (page.mapRevision() == 0) {
+            return CompletableFuture.completedFuture(listing); // the whole map is empty by now
+        }
+        firstRevision = Math.min(firstRevision, listing.revision());
+        listing.entries().forEach(entry -> entries.put(entry.key(), entry));
+        return listing.more() ? readAfter(entries.lastKey()) : replay(firstRevision, page);
+    }
+
+    private CompletableFuture<Listing> replay(long afterRevision, MapFormat.Page last) {
+        if (afterRevision >= last.mapRevision()) {
+            return CompletableFuture.completedFuture(
+                    new Listing(List.copyOf(entries.values()), last.listing().revision(), false));
+        }
+        // The whole map has an event at mapRevision. A request for the prefix alone could park.
+        return connection
+                .group()
+                .nextEvents(MapFormat.topic(map, ""), afterRevision)
+                .thenCompose(
+                        events -> {
+                            for (EventBatch batch : events.batches()) {
+                                if (batch.index() <= last.mapRevision()) {
+                                    apply(MapFormat.change(map, batch));
+                                }
+                            }
+                            return replay(events.throughIndex(), last);
+                        });
+    }
+
+    private void apply(MapChange change) {
+        change.deletes().forEach(entries::remove);
+        for (KeyValue entry : change.puts()) {
+            if (entry.key().startsWith(prefix)) {
+                entries.put(entry.key(), entry);
+            }
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package dev.lockstep.raft.coordination.map;
+
+import dev.lockstep.raft.model.Payload;
+
+/** A condition of a {@link Transaction}. */
+public sealed interface Compare {
+    /** Returns the key that is tested. */
+    String key();
+
+    /** Requires that the key exists. */
+    static Compare exists(String key) {
+        return new Exists(key);
+    }
+
+    /** Requires that the key does not exist. */
+    static Compare absent(String key) {
+        return new Revision(key, 0);
+    }
+
+    /** Requires that the key's latest put has this revision. An absent key has revision 0. */
+    static Compare revision(String key, long modRevision) {
+        return new Revision(key, modRevision);
+    }
+
+    /** Requires that the key exists and has this value. */
+    static Compare value(String key, Payload value) {
+        return new Value(key, value);
+    }
+
+    /** Requires that the key exists and has this text as its value. */
+    static Compare value(String key, String value) {
+        return value(key, Payload.of(value));
+    }
+
+    /** The condition made by {@link Compare#exists}. */
+    record Exists(String key) implements Compare {}
+
+    /** The condition made by {@link Compare#revision} or {@link Compare#absent}. */
+    record Revision(String key, long modRevision) implements Compare {}
+
+    /** The condition made by {@link Compare#value(String, Payload)}. */
+    record Value(String key, Payload value) implements Compare {}
+}

@@ -1,0 +1,104 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Holds the atomic longs that are not zero. Every command responds with the previous value. */
+public final class CounterTable implements Structure {
+    static final int ID = 4;
+    private static final int ADD = 1;
+    private static final int SET = 2;
+    private static final int COMPARE_AND_SET = 3;
+    private static final int GET = 4;
+
+    private final SortedMap<String, Long> values = new TreeMap<>();
+
+    CounterTable() {}
+
+    public static Payload add(String name, long delta) {
+        return request(ADD, name, delta);
+    }
+
+    public static Payload set(String name, long value) {
+        return request(SET, name, value);
+    }
+
+    public static Payload compareAndSet(String name, long expected, long value) {
+        return request(COMPARE_AND_SET, name, expected, value);
+    }
+
+    public static Payload get(String name) {
+        return request(GET, name);
+    }
+
+    private static Payload request(int operation, String name, long... arguments) {
+        return Wire.request(
+                ID,
+                operation,
+                out -> {
+                    out.writeUTF(name);
+                    for (long argument : arguments) {
+                        out.writeLong(argument);
+                    }
+                });
+    }
+
+    @Override
+    public Operation decode(DataInputStream in) throws IOException {
+        int operation = in.readByte();
+        String name = Wire.checkName(in.readUTF());
+        long argument = in.readLong();
+        return switch (operation) {
+            case ADD -> context -> store(name, value(name) + argument);
+            case SET -> context -> store(name, argument);
+            case COMPARE_AND_SET -> {
+                long update = in.readLong();
+                yield context ->
+                        value(name) == argument ? store(name, update) : Payload.of(value(name));
+            }
+            default -> throw new IllegalArgumentException("unknown atomic long command");
+        };
+    }
+
+    private long value(String name) {
+        return values.getOrDefault(name, 0L);
+    }
+
+    private Payload store(String name, long value) {
+        Long previous = value == 0 ? values.remove(name) : values.put(name, value);
+        return Payload.of(previous == null ? 0 : previous);
+    }
+
+    @Override
+    public Payload query(DataInputStream in) throws IOException {
+        if (in.readByte() != GET) {
+            throw new IllegalArgumentException("unknown atomic long query");
+        }
+        return Payload.of(value(in.readUTF()));
+    }
+
+    @Override
+    public SnapshotSource snapshot() {
+        Map<String, Long> copy = new TreeMap<>(values);
+        return out -> {
+            out.writeInt(copy.size());
+            for (Map.Entry<String, Long> entry : copy.entrySet()) {
+                out.writeUTF(entry.getKey());
+                out.writeLong(entry.getValue());
+            }
+        };
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        values.clear();
+        for (int left = in.readInt(); left > 0; left--) {
+            values.put(in.readUTF(), in.readLong());
+        }
+    }
+}
