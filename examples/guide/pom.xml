@@ -27,6 +27,10 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-coordination</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-metrics-micrometer</artifactId>
         </dependency>
         <dependency>

@@ -40,7 +40,7 @@ final class ClientLease implements Lease {
 
     @Override
     public CompletableFuture<Void> lost() {
-        return lease.lost();
+        return lease.lost().copy();
     }
 
     @Override

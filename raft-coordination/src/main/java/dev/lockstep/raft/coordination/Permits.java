@@ -94,7 +94,7 @@ final class Permits {
 
         @Override
         public CompletableFuture<Void> lost() {
-            return acquisition.lost();
+            return acquisition.lost().copy();
         }
 
         @Override

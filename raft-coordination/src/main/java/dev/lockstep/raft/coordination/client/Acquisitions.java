@@ -140,6 +140,7 @@ public final class Acquisitions {
                         PermitTable.grants(granted.id()),
                         PermitTable.grantTopic(granted.id()),
                         grants -> onGrants(granted, grants));
+        feed.onRefusal(this::failQueued);
         feed.start();
         granted.onLoss =
                 () -> {
@@ -231,6 +232,15 @@ public final class Acquisitions {
                                     + " is in use with a capacity other than "
                                     + acquisition.request.capacity()
                                     + "; use the same capacity in all clients"));
+        }
+    }
+
+    /** A waiter that cannot learn of its grant would block the queue for all clients. */
+    private void failQueued(Throwable failure) {
+        for (Acquisition acquisition : List.copyOf(active.values())) {
+            if (acquisition.queued) {
+                fail(acquisition, failure);
+            }
         }
     }
 

@@ -23,6 +23,7 @@ public final class EventFeed {
     private final Payload query;
     private final String topic;
     private final Consumer<Payload> consumer;
+    private Consumer<Throwable> refused = failure -> {};
     private Runnable deregister = () -> {};
     private @Nullable CompletableFuture<EventPage> parked;
     private long delayNanos = MIN_DELAY_NANOS;
@@ -35,6 +36,11 @@ public final class EventFeed {
         this.query = query;
         this.topic = topic;
         this.consumer = consumer;
+    }
+
+    /** Sets, before the start, a handler for failures that a retry is unlikely to overcome. */
+    void onRefusal(Consumer<Throwable> handler) {
+        refused = handler;
     }
 
     public void start() {
@@ -91,12 +97,13 @@ public final class EventFeed {
         if (closed) {
             return;
         }
-        if (!warned && !Retry.isTransient(failure) && !(failure instanceof EventsCompacted)) {
+        boolean lasting = !Retry.isTransient(failure) && !(failure instanceof EventsCompacted);
+        if (lasting) {
+            refused.accept(failure);
+        }
+        if (lasting && !warned) {
             warned = true;
-            LOG.warn(
-                    "Cannot follow {}, so waiters and observers are delayed; retrying: {}",
-                    topic,
-                    failure.toString());
+            LOG.warn("Cannot follow {}; retrying: {}", topic, failure.toString());
         }
         connection.after(delayNanos, this::read);
         delayNanos = Math.min(2 * delayNanos, MAX_DELAY_NANOS);
