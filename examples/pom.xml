@@ -21,6 +21,7 @@
         <module>map</module>
         <module>guide</module>
         <module>kv</module>
+        <module>scheduler</module>
     </modules>
 
     <properties>

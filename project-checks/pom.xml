@@ -23,7 +23,7 @@
     </properties>
 
     <dependencies>
-        <!-- The KV server and the harness bring the other libraries. -->
+        <!-- The KV server, the scheduler and the harness bring the other libraries. -->
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>example-kv</artifactId>
@@ -55,6 +55,12 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>example-map</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>example-scheduler</artifactId>
             <version>${project.version}</version>
             <scope>test</scope>
         </dependency>

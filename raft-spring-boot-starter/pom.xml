@@ -18,6 +18,7 @@
     <properties>
         <!-- The tests are short: starting more JVMs would cost more than it saves. -->
         <lockstep.forks>1</lockstep.forks>
+        <jackson-annotations.version>2.21</jackson-annotations.version>
     </properties>
 
     <dependencies>
@@ -80,6 +81,13 @@
             <optional>true</optional>
         </dependency>
         <dependency>
+            <!-- Without it, javac warns about the annotations on Actuator's types. -->
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>jackson-annotations</artifactId>
+            <version>${jackson-annotations.version}</version>
+            <scope>provided</scope>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.boot</groupId>
             <artifactId>spring-boot-test</artifactId>
             <version>${spring-boot-3.version}</version>
@@ -96,4 +104,53 @@
             <scope>test</scope>
         </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <!-- No module-info.java: Spring's jars are automatic modules too. -->
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-jar-plugin</artifactId>
+                <configuration>
+                    <archive>
+                        <manifestEntries>
+                            <Automatic-Module-Name>dev.lockstep.raft.spring</Automatic-Module-Name>
+                        </manifestEntries>
+                    </archive>
+                </configuration>
+            </plugin>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-enforcer-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>enforce-dependencies</id>
+                        <goals>
+                            <goal>enforce</goal>
+                        </goals>
+                        <configuration>
+                            <rules>
+                                <!-- Direct dependencies only: Spring Boot chooses its own. -->
+                                <bannedDependencies>
+                                    <searchTransitive>false</searchTransitive>
+                                    <excludes>
+                                        <exclude>*</exclude>
+                                    </excludes>
+                                    <includes>
+                                        <include>dev.lockstep</include>
+                                        <include>org.springframework.boot</include>
+                                        <include>org.springframework.integration:spring-integration-core</include>
+                                        <include>net.javacrumbs.shedlock:shedlock-core</include>
+                                        <include>com.fasterxml.jackson.core:jackson-annotations:*:jar:provided</include>
+                                        <include>org.jspecify:jspecify:*:jar:provided</include>
+                                        <include>*:*:*:*:test</include>
+                                    </includes>
+                                </bannedDependencies>
+                            </rules>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+        </plugins>
+    </build>
 </project>

@@ -17,14 +17,20 @@ class ManualSamplesTest {
 
     @Test
     void everyJavaBlockIsCompiled() throws IOException {
-        String sources = unindent(read(".java", "examples/guide/src", "examples/counter/src"));
+        String sources =
+                unindent(
+                        read(
+                                ".java",
+                                "examples/guide/src",
+                                "examples/counter/src",
+                                "examples/scheduler/src"));
         String manual = read(".md", "README.md", "docs/guides", "docs/operations");
         List<String> blocks = BLOCK.matcher(manual).results().map(block -> block.group(1)).toList();
 
         assertThat(blocks)
                 .isNotEmpty()
                 .filteredOn(block -> !sources.contains(unindent(block)))
-                .as("blocks that are in neither examples/guide nor examples/counter")
+                .as("blocks that are in no example")
                 .isEmpty();
     }
 

@@ -1,0 +1,10 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.client.ClientServer;
+
+/** A bean that adjusts the server for remote clients, if one is configured, before it starts. */
+@FunctionalInterface
+public interface ClientServerCustomizer {
+    /** Changes the builder, for example to set an authorizer. */
+    void customize(ClientServer.Builder builder);
+}

@@ -1,0 +1,68 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.node.RaftHost;
+import java.time.Duration;
+import java.util.Optional;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.Environment;
+import org.springframework.integration.support.locks.LockRegistry;
+
+/** {@link Coordination}, and its adapters for the libraries that are on the class path. */
+@Configuration(proxyBeanMethods = false)
+@ConditionalOnBooleanProperty(name = "lockstep.coordination.enabled", matchIfMissing = true)
+final class CoordinationConfiguration {
+    @Bean
+    @Lazy(false)
+    @ConditionalOnMissingBean
+    Coordination lockstepCoordination(
+            Environment environment, Optional<RaftHost> host, RaftGroups groups) {
+        Binder binder = Binder.get(environment);
+        String group =
+                binder.bind("lockstep.coordination.group", String.class)
+                        .orElse(Coordination.DEFAULT_GROUP);
+        Coordination.Builder builder = Coordination.builder().group(group);
+        binder.bind("lockstep.coordination.lease-ttl", Duration.class).ifBound(builder::leaseTtl);
+        if (host.isEmpty()) {
+            return builder.connect(groups.get(group));
+        }
+        return MemberConfiguration.joins(environment)
+                ? builder.join(host.get())
+                : builder.open(host.get());
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockRegistry.class)
+    static final class SpringIntegration {
+        /** Version 7 adds a type parameter to the interface, but its erasure is the same. */
+        @Bean
+        @ConditionalOnMissingBean
+        LockRegistry lockstepLockRegistry(Coordination coordination) {
+            return key -> {
+                // The toString() of other types may differ between instances for equal keys.
+                if (!(key instanceof String name)) {
+                    throw new IllegalArgumentException(
+                            "a lock key must be a String, but is " + key);
+                }
+                return coordination.lock(name);
+            };
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(LockProvider.class)
+    static final class ShedLock {
+        @Bean
+        @ConditionalOnMissingBean(LockProvider.class)
+        LockstepLockProvider lockstepLockProvider(Coordination coordination) {
+            return new LockstepLockProvider(coordination);
+        }
+    }
+}

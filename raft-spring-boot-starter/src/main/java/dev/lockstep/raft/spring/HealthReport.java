@@ -1,0 +1,53 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.HostHealth;
+import dev.lockstep.raft.node.HostStatus;
+import dev.lockstep.raft.node.RaftHost;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+
+/** The result of a health check, independent of the Actuator version. */
+record HealthReport(String status, Map<String, Object> details) {
+    private static final int PROBE_TIMEOUT_SECONDS = 2;
+
+    static HealthReport of(Optional<RaftHost> host, Optional<Coordination> coordination) {
+        return host.map(HealthReport::ofMember)
+                .or(() -> coordination.map(HealthReport::ofClient))
+                .orElse(new HealthReport("UNKNOWN", Map.of()));
+    }
+
+    private static HealthReport ofMember(RaftHost host) {
+        HostHealth health = host.health();
+        HostStatus status = host.status();
+        Map<String, Object> details = new LinkedHashMap<>();
+        details.put("node", host.identity().node().value());
+        details.put("groups", status.groups());
+        details.put("led", status.led());
+        details.put("connectedPeers", status.connectedPeers().stream().map(NodeId::value).toList());
+        details.put("notLive", health.notLive());
+        details.put("notReady", health.notReady());
+        return new HealthReport(health.isLive() && health.isReady() ? "UP" : "DOWN", details);
+    }
+
+    /** Any linearizable read proves that the client reaches a quorum. */
+    private static HealthReport ofClient(Coordination coordination) {
+        try {
+            coordination
+                    .map("health")
+                    .getAsync("probe")
+                    .orTimeout(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    .join();
+            return new HealthReport("UP", Map.of());
+        } catch (CompletionException e) {
+            return new HealthReport(
+                    "DOWN",
+                    Map.of("notReady", List.of("cannot read from the cluster: " + e.getCause())));
+        }
+    }
+}

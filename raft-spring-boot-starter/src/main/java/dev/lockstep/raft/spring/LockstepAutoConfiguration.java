@@ -1,0 +1,45 @@
+package dev.lockstep.raft.spring;
+
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Import;
+
+/**
+ * Runs a host, or a remote client if {@code lockstep.client.seeds} is set. Startup never waits for
+ * other processes.
+ *
+ * <p>The host, the client and {@code Coordination} close when beans are destroyed. By then Spring
+ * has stopped the web server, message listeners and schedulers, and destroyed the beans that use
+ * Lockstep.
+ */
+@AutoConfiguration
+@ConditionalOnBooleanProperty(name = "lockstep.enabled", matchIfMissing = true)
+@Import({
+    MemberConfiguration.class,
+    ClientConfiguration.class,
+    CoordinationConfiguration.class,
+    HealthConfiguration.class
+})
+public final class LockstepAutoConfiguration {
+    LockstepAutoConfiguration() {}
+
+    /** An executor that is set to finish its tasks does so only when it is destroyed. */
+    @Bean
+    SmartInitializingSingleton lockstepClosesAfterExecutors(ConfigurableListableBeanFactory beans) {
+        return () -> {
+            for (String executor : beans.getBeanNamesForType(Executor.class, false, false)) {
+                for (String resource :
+                        List.of("lockstepHost", "lockstepClient", "lockstepCoordination")) {
+                    if (beans.containsLocalBean(resource)) {
+                        beans.registerDependentBean(resource, executor);
+                    }
+                }
+            }
+        };
+    }
+}

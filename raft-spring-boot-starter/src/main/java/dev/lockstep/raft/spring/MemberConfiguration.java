@@ -1,0 +1,104 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.StateMachine;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.core.env.ConfigurableEnvironment;
+import org.springframework.core.env.Environment;
+
+/** The beans of a cluster member. They are never lazy, because the peers need this host's vote. */
+@Configuration(proxyBeanMethods = false)
+@Conditional(Mode.Member.class)
+@Lazy(false)
+final class MemberConfiguration {
+    private final HostConfig config;
+    private final boolean join;
+
+    MemberConfiguration(ConfigurableEnvironment environment) {
+        config = SingleNode.loadOrDefault(new EnvironmentSettings(environment));
+        join = joins(environment);
+    }
+
+    static boolean joins(Environment environment) {
+        return Binder.get(environment).bind("lockstep.join", Boolean.class).orElse(false);
+    }
+
+    @Bean
+    RaftHost lockstepHost(
+            Map<String, StateMachine> machines,
+            ObjectProvider<MeterRegistry> registries,
+            List<RaftHostCustomizer> customizers)
+            throws IOException {
+        RaftHost.Builder builder = config.hostBuilder();
+        Optional<MicrometerMetrics> metrics =
+                Optional.ofNullable(registries.getIfUnique())
+                        .map(
+                                registry ->
+                                        MicrometerMetrics.builder(registry, config.node().value())
+                                                .build());
+        metrics.ifPresent(builder::metrics);
+        customizers.forEach(customizer -> customizer.customize(builder));
+        RaftHost host = SingleNode.start(config, builder);
+        try {
+            metrics.ifPresent(meters -> meters.bind(host));
+            machines.forEach(join ? host::join : host::open);
+            return host;
+        } catch (RuntimeException e) {
+            try (host) { // Spring closes only the beans that it has received
+                throw e;
+            }
+        }
+    }
+
+    @Bean
+    RaftGroups lockstepGroups(RaftHost host) {
+        return name -> {
+            RaftGroup group = host.group(name);
+            if (group == null) {
+                throw new IllegalArgumentException(
+                        "no group '"
+                                + name
+                                + "' is open; declare a state machine bean of that name. Open groups: "
+                                + host.groups().stream().map(RaftGroup::id).toList());
+            }
+            return group;
+        };
+    }
+
+    /** The second parameter makes Spring open the coordination group before clients connect. */
+    @Bean
+    @Nullable ClientServer lockstepClientServer(
+            RaftHost host,
+            Optional<Coordination> unusedCoordination,
+            List<ClientServerCustomizer> customizers)
+            throws IOException {
+        ClientServer.Builder builder = config.clientServer().orElse(null);
+        if (builder == null) {
+            return null;
+        }
+        customizers.forEach(customizer -> customizer.customize(builder));
+        return builder.start(host);
+    }
+
+    @Bean
+    LeadershipEvents lockstepLeadershipEvents(RaftHost host, ApplicationEventPublisher publisher) {
+        return new LeadershipEvents(host, publisher);
+    }
+}

@@ -1,0 +1,100 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.config.ConfigLoader;
+import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.Peers;
+import dev.lockstep.raft.spi.Transport;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The default when no peers are set: a durable host that talks to no other.
+ *
+ * <p>Such a host is the only voter of its groups, and would stay so if it were given peers. It
+ * therefore runs under a reserved node ID. The storage checks that ID, so a directory can pass
+ * neither from a single node to a cluster member nor back.
+ */
+final class SingleNode {
+    private static final Logger LOG = LoggerFactory.getLogger(SingleNode.class);
+    private static final String ID = "single-node";
+
+    private SingleNode() {}
+
+    /** Loads a cluster member's configuration, or a single node's if there are no peers. */
+    static HostConfig loadOrDefault(EnvironmentSettings settings) {
+        ConfigLoader loader = HostConfig.loader();
+        if (!settings.has("peers")) {
+            loader.map(Map.of("cluster", "local", "storage.directory", "lockstep-data"));
+            // The loader requires an address. NoNetwork does not use it.
+            return settings.addTo(loader)
+                    .map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1"))
+                    .load();
+        }
+        HostConfig config = settings.addTo(loader).load();
+        if (config.node().value().equals(ID)) {
+            throw new IllegalArgumentException(
+                    "lockstep.node="
+                            + ID
+                            + " is reserved for a host without peers; choose another name");
+        }
+        return config;
+    }
+
+    /** Starts the host, without a network if it is a single node. */
+    static RaftHost start(HostConfig config, RaftHost.Builder builder) throws IOException {
+        Path directory = config.directory().toAbsolutePath();
+        if (config.node().value().equals(ID)) {
+            builder.transport(new NoNetwork());
+            LOG.warn(
+                    "lockstep.peers is not set: running as a single local node with its data in {}."
+                            + " Locks and elections do not exclude other instances of this application.",
+                    directory);
+        }
+        try {
+            return builder.start();
+        } catch (StorageException e) {
+            if (e.fault().code() != Fault.Code.WRONG_DIRECTORY) {
+                throw e;
+            }
+            throw new IllegalStateException(
+                    e.getMessage()
+                            + " If lockstep.peers was added or removed: a single local node and a"
+                            + " cluster member cannot use each other's data, because two instances"
+                            + " could then grant one lock. The data is unchanged. Restore the"
+                            + " setting, or give a new cluster an empty lockstep.storage.directory",
+                    e);
+        }
+    }
+
+    private static final class NoNetwork implements Transport {
+        @Override
+        public void start(HostIdentity identity, Peers peers, Receiver receiver) {}
+
+        @Override
+        public @Nullable EventLoop loop() {
+            return null;
+        }
+
+        @Override
+        public boolean send(NodeId to, Envelope envelope) {
+            return false;
+        }
+
+        @Override
+        public void flush() {}
+
+        @Override
+        public void close() {}
+    }
+}

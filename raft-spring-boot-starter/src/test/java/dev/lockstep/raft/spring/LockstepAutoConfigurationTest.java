@@ -1,0 +1,283 @@
+package dev.lockstep.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.cluster.HeldPorts;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import net.javacrumbs.shedlock.core.LockProvider;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.LazyInitializationBeanFactoryPostProcessor;
+import org.springframework.boot.actuate.health.HealthIndicator;
+import org.springframework.boot.actuate.health.Status;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.integration.support.locks.LockRegistry;
+import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
+
+@Tag("slow")
+class LockstepAutoConfigurationTest {
+    @TempDir Path directory;
+    private final HeldPorts ports = new HeldPorts();
+
+    @AfterEach
+    void releasePorts() throws IOException {
+        ports.close();
+    }
+
+    private ApplicationContextRunner single() {
+        return Applications.in(directory);
+    }
+
+    private ApplicationContextRunner member(String node, String... peers) throws IOException {
+        ports.letHostsListen();
+        return single().withPropertyValues(
+                        "lockstep.cluster=local",
+                        "lockstep.node=" + node,
+                        "lockstep.peers=" + String.join(",", peers));
+    }
+
+    private static long increment(ApplicationContext context) {
+        return context.getBean(RaftGroups.class)
+                .get("counter")
+                .propose(Payload.of(1L))
+                .join()
+                .asLong();
+    }
+
+    private static Status health(ApplicationContext context) {
+        return context.getBean(HealthIndicator.class).health().getStatus();
+    }
+
+    @Test
+    void singleNodeIsDurableAndItsDataCannotEnterACluster() throws IOException {
+        var application =
+                single().withBean("counter", Counter.class).withPropertyValues("lockstep.node=n1");
+        application.run(context -> assertThat(increment(context)).isEqualTo(1));
+        member("n1", ports.next("n1"), ports.next("n2"))
+                .run(
+                        context ->
+                                assertThat(context)
+                                        .getFailure()
+                                        .hasMessageContaining(
+                                                "lockstep.peers was added or removed"));
+        application.run(context -> assertThat(increment(context)).isEqualTo(2));
+    }
+
+    @Test
+    void memberStartsWithoutItsPeersAndCannotBecomeASingleNode() throws IOException {
+        member("n1", ports.next("n1"), ports.next("n2"))
+                .run(context -> assertThat(health(context)).isEqualTo(Status.DOWN));
+        single().run(
+                        context ->
+                                assertThat(context)
+                                        .getFailure()
+                                        .hasMessageContaining(
+                                                "lockstep.peers was added or removed"));
+    }
+
+    @Test
+    void lazyApplicationJoinsEveryGroup() throws IOException {
+        String first = ports.next("n1");
+        var second =
+                member("n2", first, ports.next("n2"))
+                        .withBean("counter", Counter.class)
+                        .withBean(LazyInitializationBeanFactoryPostProcessor.class)
+                        .withPropertyValues(
+                                "lockstep.join=true",
+                                "lockstep.storage.directory=" + directory.resolve("n2"));
+        member("n1", first)
+                .withPropertyValues("lockstep.storage.directory=" + directory.resolve("n1"))
+                .withBean("counter", Counter.class)
+                .run(
+                        context -> {
+                            assertThat(increment(context)).isEqualTo(1);
+                            List<RaftGroup> groups = context.getBean(RaftHost.class).groups();
+                            second.run(
+                                    joined -> {
+                                        assertThat(groups).hasSize(2);
+                                        await().until(
+                                                        () ->
+                                                                groups.stream()
+                                                                        .allMatch(
+                                                                                group ->
+                                                                                        group.members()
+                                                                                                        .membership()
+                                                                                                        .voters()
+                                                                                                        .size()
+                                                                                                == 2));
+                                        assertThat(increment(joined)).isEqualTo(2);
+                                    });
+                        });
+    }
+
+    @Test
+    void seedsMakeTheApplicationARemoteClient() throws IOException {
+        String address = ports.next("").substring(1);
+        ports.letHostsListen();
+        var server =
+                single().withBean("counter", Counter.class)
+                        .withPropertyValues("lockstep.client-server.listen=" + address);
+        var client =
+                single().withPropertyValues(
+                                "lockstep.cluster=local", "lockstep.client.seeds[0]=" + address);
+        client.run(remote -> assertThat(health(remote)).isEqualTo(Status.DOWN));
+        server.run(
+                local ->
+                        client.run(
+                                remote -> {
+                                    assertThat(remote).doesNotHaveBean(RaftHost.class);
+                                    assertThat(increment(remote)).isEqualTo(1);
+                                    LockRegistry registry = remote.getBean(LockRegistry.class);
+                                    FencedLock lock = local.getBean(Coordination.class).lock("a");
+                                    assertThat(registry.obtain("a").tryLock()).isTrue();
+                                    assertThat(lock.tryLock()).isFalse();
+                                    registry.obtain("a").unlock();
+                                    assertThat(lock.tryLock(10, TimeUnit.SECONDS)).isTrue();
+                                    assertThat(health(remote)).isEqualTo(Status.UP);
+                                    assertThatIllegalArgumentException()
+                                            .isThrownBy(() -> registry.obtain(new Object()));
+                                }));
+    }
+
+    @Test
+    void listenerMayBlockOnItsGroupAndHearsOfShutdown() {
+        List<Object> events = new CopyOnWriteArrayList<>();
+        single().withBean("counter", Counter.class)
+                .withPropertyValues("lockstep.coordination.enabled=false")
+                .withInitializer(
+                        context ->
+                                context.addApplicationListener(
+                                        ApplicationListener.forPayload(
+                                                event -> {
+                                                    increment(context);
+                                                    events.add(event);
+                                                })))
+                .run(
+                        context -> {
+                            assertThat(context)
+                                    .doesNotHaveBean(Coordination.class)
+                                    .doesNotHaveBean(LockProvider.class);
+                            await().until(() -> !events.isEmpty());
+                        });
+        long term = ((LeadershipTakenEvent) events.get(0)).term();
+        assertThat(events)
+                .containsExactly(
+                        new LeadershipTakenEvent("counter", term),
+                        new LeadershipLostEvent("counter", term));
+    }
+
+    @Test
+    void taskThatFinishesDuringShutdownCanStillWrite() {
+        CountDownLatch destroying = new CountDownLatch(1);
+        @SuppressWarnings("serial") // never serialized
+        ThreadPoolTaskScheduler scheduler =
+                new ThreadPoolTaskScheduler() {
+                    @Override
+                    public void destroy() {
+                        destroying.countDown();
+                        super.destroy();
+                    }
+                };
+        scheduler.setWaitForTasksToCompleteOnShutdown(true);
+        scheduler.setAwaitTerminationSeconds(30);
+        List<Future<Long>> writes = new ArrayList<>();
+        single().withBean(ThreadPoolTaskScheduler.class, () -> scheduler)
+                .run(
+                        context -> {
+                            DistributedMap map = context.getBean(Coordination.class).map("jobs");
+                            writes.add(
+                                    scheduler.submit(
+                                            () -> {
+                                                destroying.await();
+                                                return map.put("report", "done");
+                                            }));
+                        });
+        assertThat(writes.get(0)).succeedsWithin(Duration.ZERO);
+    }
+
+    @Test
+    void failedStartReleasesTheDirectory() {
+        single().withBean("bad name", Counter.class)
+                .run(
+                        context ->
+                                assertThat(context)
+                                        .getFailure()
+                                        .hasMessageContaining("'bad name'"));
+        single().withBean(SimpleMeterRegistry.class)
+                .run(
+                        context -> {
+                            await().until(() -> health(context).equals(Status.UP));
+                            assertThat(
+                                            context.getBean(MeterRegistry.class)
+                                                    .get("lockstep.log.write")
+                                                    .timer()
+                                                    .count())
+                                    .isPositive();
+                            assertThatThrownBy(() -> increment(context))
+                                    .hasMessageContaining("no group 'counter'");
+                        });
+    }
+
+    @Test
+    void disabledStarterCreatesNothing() {
+        single().withPropertyValues("lockstep.enabled=false")
+                .run(
+                        context ->
+                                assertThat(context)
+                                        .doesNotHaveBean(RaftGroups.class)
+                                        .doesNotHaveBean(HealthIndicator.class));
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    static final class Counter implements StateMachine {
+        private long count;
+
+        @Override
+        public Payload apply(Command command) {
+            return Payload.of(++count);
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.of(count);
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long frozen = count;
+            return out -> out.writeLong(frozen);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            count = in.readLong();
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package dev.lockstep.raft.spring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.coordination.Coordination;
+import java.nio.file.Path;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import net.javacrumbs.shedlock.core.ClockProvider;
+import net.javacrumbs.shedlock.core.LockConfiguration;
+import net.javacrumbs.shedlock.core.LockProvider;
+import net.javacrumbs.shedlock.core.SimpleLock;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.context.ApplicationContext;
+
+@Tag("slow")
+class LockstepLockProviderTest {
+    private static final Duration AT_MOST = Duration.ofMinutes(10);
+    private static final Duration AT_LEAST = Duration.ofMinutes(2);
+
+    @TempDir Path directory;
+
+    @AfterEach
+    void restoreClock() {
+        ClockProvider.setClock(Clock.systemUTC());
+    }
+
+    private static Optional<SimpleLock> lock(ApplicationContext context, String name, int minute) {
+        Instant now = Instant.EPOCH.plus(Duration.ofMinutes(minute));
+        ClockProvider.setClock(Clock.fixed(now, ZoneOffset.UTC));
+        return context.getBean(LockProvider.class)
+                .lock(new LockConfiguration(now, name, AT_MOST, AT_LEAST));
+    }
+
+    @Test
+    void bothLimitsHoldAfterTheHolderExits() {
+        Applications.in(directory)
+                .run(
+                        context -> {
+                            lock(context, "finished", 0).orElseThrow().unlock();
+                            assertThat(lock(context, "abandoned", 0)).isPresent();
+                        })
+                .run(
+                        context -> {
+                            assertThat(lock(context, "finished", 1)).isEmpty();
+                            assertThat(lock(context, "finished", 2)).isPresent();
+                            assertThat(lock(context, "abandoned", 9)).isEmpty();
+                            assertThat(lock(context, "abandoned", 10)).isPresent();
+                        });
+    }
+
+    @Test
+    void onlyTheCurrentHolderCanUnlockOrExtend() {
+        Applications.in(directory)
+                .run(
+                        context -> {
+                            SimpleLock first = lock(context, "job", 0).orElseThrow();
+                            SimpleLock second = lock(context, "job", 10).orElseThrow();
+                            SimpleLock current = lock(context, "job", 20).orElseThrow();
+                            first.unlock();
+                            assertThat(second.extend(AT_MOST, AT_LEAST)).isEmpty();
+                            assertThat(lock(context, "job", 25)).isEmpty();
+
+                            SimpleLock extended = current.extend(AT_MOST, AT_LEAST).orElseThrow();
+                            assertThat(lock(context, "job", 34)).isEmpty();
+                            extended.unlock();
+                            assertThat(
+                                            context.getBean(Coordination.class)
+                                                    .map("shedlock")
+                                                    .get("job"))
+                                    .isEmpty();
+                        });
+    }
+
+    @Test
+    void oneOfManyConcurrentCallersWins() {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            Applications.in(directory)
+                    .run(
+                            context -> {
+                                for (int minute : List.of(0, 10)) {
+                                    var attempts =
+                                            Stream.generate(
+                                                            () ->
+                                                                    CompletableFuture.supplyAsync(
+                                                                            () ->
+                                                                                    lock(
+                                                                                            context,
+                                                                                            "job",
+                                                                                            minute),
+                                                                            threads))
+                                                    .limit(8)
+                                                    .toList();
+                                    assertThat(
+                                                    attempts.stream()
+                                                            .filter(
+                                                                    attempt ->
+                                                                            attempt.join()
+                                                                                    .isPresent()))
+                                            .hasSize(1);
+                                }
+                            });
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+}
