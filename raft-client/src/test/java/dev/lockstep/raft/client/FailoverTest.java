@@ -171,7 +171,6 @@ class FailoverTest {
         cluster.reserve("n2");
         RaftGroup joined = cluster.host("n2").join("g", new TestCluster.Counter());
         cluster.serve("n2");
-        cluster.local("n1").changeMembers(MembershipChange.builder().addVoter("n2").build()).get();
         joined.awaitVoter(NodeId.of("n2")).get();
         cluster.awaitAddresses();
         joined.changeMembers(MembershipChange.builder().remove("n1").build()).get();
