@@ -39,12 +39,10 @@ class PermitSimulationTest {
         return seeds().boxed()
                 .flatMap(
                         seed ->
-                                Stream.of(Primitive.values())
-                                        .map(
-                                                primitive ->
-                                                        Arguments.of(
-                                                                primitive,
-                                                                3 * seed + primitive.ordinal())));
+                                Stream.of(
+                                        Arguments.of(Primitive.LOCK, 3 * seed),
+                                        Arguments.of(Primitive.ELECTION, 3 * seed + 1),
+                                        Arguments.of(Primitive.SEMAPHORE, 3 * seed + 2)));
     }
 
     @ParameterizedTest
@@ -177,7 +175,7 @@ class PermitSimulationTest {
             model.granted(floor, token, 1, () -> false); // only this thread can ask the lock
             model.checkSoleHolder(token);
             work.run();
-            lock.lock();
+            assertThat(lock.tryLock()).isTrue();
             lock.unlock();
             assertThat(lock.token()).isEqualTo(token);
             model.checkSoleHolder(token);

@@ -1,0 +1,161 @@
+package dev.lockstep.raft.coordination.simulation;
+
+import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
+import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.MAX_DRIFT_PPM;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.coordination.Permit;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Checks that a lease exists while its holder believes so, and ends after the holder is gone. */
+@Tag("slow")
+class LeaseSimulationTest {
+    private static final Duration DEFAULT_TTL = Duration.ofSeconds(10);
+
+    static LongStream seeds() {
+        return CoordinationSimulation.seeds();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void keyIsDeletedOnlyAfterItsHolderKnowsThatTheLeaseEnded(long seed) {
+        try (var simulation = new CoordinationSimulation(seed, MAX_DRIFT_PPM)) {
+            Map<String, Lease> bound = new TreeMap<>();
+            AtomicInteger listings = new AtomicInteger();
+            for (int i = 0; i < 3; i++) {
+                SimulatedClient holder = simulation.client();
+                repeat(
+                        simulation,
+                        holder,
+                        () -> {
+                            try (Lease lease = holder.coordination().lease(LEASE_TTL)) {
+                                String key = "lease-" + lease.id();
+                                holder.coordination().map("members").put(key, "up", lease);
+                                assertThat(bound.put(key, lease))
+                                        .as("an earlier lease with this ID")
+                                        .isNull();
+                                holder.sleep(
+                                        LEASE_TTL.multipliedBy(simulation.random().nextInt(5)));
+                                if (!lease.isValid()) {
+                                    holder.join(lease.lost());
+                                }
+                            }
+                        });
+            }
+            SimulatedClient observer = simulation.client();
+            repeat(
+                    simulation,
+                    observer,
+                    () -> {
+                        Map<String, Lease> deleted = new TreeMap<>(bound);
+                        deleted.keySet()
+                                .removeAll(
+                                        observer.coordination()
+                                                .map("members")
+                                                .list("")
+                                                .texts()
+                                                .keySet());
+                        assertThat(deleted.values()).noneMatch(Lease::isValid);
+                        listings.incrementAndGet();
+                    });
+            simulation.run(Duration.ofSeconds(60));
+            assertThat(bound).isNotEmpty();
+            assertThat(listings).hasPositiveValue();
+            simulation.assertStateBecomesEmpty();
+        }
+    }
+
+    private static void repeat(
+            CoordinationSimulation simulation, SimulatedClient client, Runnable step) {
+        client.spawn(
+                () -> {
+                    while (simulation.running()) {
+                        try {
+                            step.run();
+                            client.sleep(Duration.ofMillis(100));
+                        } catch (NotDone | OutcomeUnknown outage) {
+                            client.sleep(Duration.ofMillis(500));
+                        }
+                    }
+                });
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "KILL_LEADER",
+                "KILL_ALL",
+                "ISOLATE_LEADER",
+                "PAUSE_LEADER",
+                "JUMP_WALL_CLOCKS"
+            })
+    void liveHolderKeepsItsLockThroughAShortFault(SimulatedFault fault) {
+        seeds().forEach(
+                        seed -> {
+                            try (var simulation = new CoordinationSimulation(seed)) {
+                                Permit permit = acquire(simulation.client(DEFAULT_TTL));
+                                var waiter =
+                                        Primitive.LOCK.acquire(simulation.client(DEFAULT_TTL), 1);
+                                simulation.pass(
+                                        Duration.ofMillis(simulation.random().nextInt(5_000)));
+                                fault.inject(simulation);
+                                simulation.pass(Duration.ofSeconds(2));
+                                simulation.heal();
+                                simulation.pass(DEFAULT_TTL.multipliedBy(2));
+                                assertThat(permit.isHeld()).as("held with seed %d", seed).isTrue();
+                                assertThat(waiter).isNotDone();
+                            }
+                        });
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void cutOffHolderIsToldBeforeItsSuccessorAcquires(long seed) {
+        try (var simulation = new CoordinationSimulation(seed, MAX_DRIFT_PPM)) {
+            SimulatedClient holder = simulation.client(DEFAULT_TTL);
+            Permit permit = acquire(holder);
+            CompletableFuture<Void> lost = permit.lost();
+            var successor = Primitive.LOCK.acquire(simulation.client(), 1);
+            simulation.pass(simulation.upTo(DEFAULT_TTL));
+            holder.link.cut();
+            simulation.await("the successor acquires", successor::isDone);
+            assertThat(lost).isCompleted();
+            assertThat(successor.join().token()).isGreaterThan(permit.token());
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void fullRestartRenewsALeaseOnceBeforeItExpires(long seed) {
+        try (var simulation = new CoordinationSimulation(seed, 0)) {
+            SimulatedClient holder = simulation.client(DEFAULT_TTL);
+            Permit permit = acquire(holder);
+            simulation.snapshot();
+            holder.process.kill();
+            SimulatedFault.KILL_ALL.inject(simulation);
+            simulation.pass(Duration.ofHours(1));
+            simulation.heal();
+            simulation.awaitLeader();
+            long restart = simulation.now();
+            assertThat(acquire(simulation.client()).token()).isGreaterThan(permit.token());
+            assertThat(Duration.ofNanos(simulation.now() - restart))
+                    .isBetween(DEFAULT_TTL, DEFAULT_TTL.multipliedBy(2));
+        }
+    }
+
+    private static Permit acquire(SimulatedClient client) {
+        return client.call(() -> client.join(Primitive.LOCK.acquire(client, 1)));
+    }
+}
