@@ -12,4 +12,6 @@
     <!-- The harness reports container failures itself. -->
     <logger name="org.testcontainers" level="OFF"/>
     <logger name="tc" level="OFF"/>
+    <!-- The lock workload loses leases on purpose. -->
+    <logger name="dev.lockstep.raft.coordination.client.LeaseKeeper" level="ERROR"/>
 </configuration>

@@ -29,6 +29,17 @@
             <groupId>com.google.code.gson</groupId>
             <artifactId>gson</artifactId>
         </dependency>
+        <!-- For the lock and watch workloads only. -->
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-coordination</artifactId>
+            <optional>true</optional>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-client</artifactId>
+            <optional>true</optional>
+        </dependency>
         <!-- For the container backend only. -->
         <dependency>
             <groupId>org.testcontainers</groupId>

@@ -48,7 +48,9 @@ final class Findings {
                 check.workload(),
                 result,
                 result == Result.PASSED
-                        ? "linearizable: " + counts
+                        ? (check.explanation().isEmpty() ? "linearizable" : check.explanation())
+                                + ": "
+                                + counts
                         : counts + "\n" + check.explanation(),
                 check.involved());
     }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
 import dev.lockstep.raft.harness.process.ProcessBackend;
 import dev.lockstep.raft.harness.workload.Client;
+import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workload;
 import dev.lockstep.raft.harness.workload.Workloads;
 import java.io.IOException;
@@ -58,7 +59,13 @@ public final class Harness {
 
     /** Returns a builder for a test of the given application. */
     public static Builder builder(Application application, Connector connector) {
-        return new Builder(application, connector);
+        return new Builder(application, Objects.requireNonNull(connector, "connector"), List.of());
+    }
+
+    /** Returns a builder for a test that runs scenarios, at the same time, instead of workloads. */
+    public static Builder builder(Application application, List<Scenario> scenarios) {
+        Builder.require(!scenarios.isEmpty(), "a run needs at least one scenario");
+        return new Builder(application, null, List.copyOf(scenarios));
     }
 
     /**
@@ -68,9 +75,15 @@ public final class Harness {
      * @throws IOException if the history is unreadable, invalid or empty
      */
     public static RunResult check(Path history, List<Workload> workloads) throws IOException {
+        return check(history, workloads, List.of());
+    }
+
+    /** Checks a saved history that may also contain scenarios. */
+    public static RunResult check(Path history, List<Workload> workloads, List<Scenario> scenarios)
+            throws IOException {
         Findings findings = new Findings("Lockstep history check");
         findings.report().detail("History", history);
-        HistoryAnalysis.addTo(findings, history, workloads);
+        HistoryAnalysis.addTo(findings, history, workloads, scenarios);
         return findings.toResult(history);
     }
 
@@ -93,10 +106,11 @@ public final class Harness {
     /** Configures a run. Setters throw {@link IllegalArgumentException} for invalid values. */
     public static final class Builder {
         private final Application application;
-        private final Connector connector;
+        private final @Nullable Connector connector;
+        private final List<Scenario> scenarios;
         private Backend backend = new ProcessBackend();
         private int nodes = MIN_NODES;
-        private List<Workload> workloads = Workloads.all();
+        private List<Workload> workloads;
         private List<Nemesis> nemeses = Nemeses.all();
         private boolean skipUnsupported = true;
         private Duration duration = Duration.ofMinutes(1);
@@ -107,9 +121,12 @@ public final class Harness {
         private @Nullable Path directory;
         private Consumer<String> progress = line -> {};
 
-        private Builder(Application application, Connector connector) {
+        private Builder(
+                Application application, @Nullable Connector connector, List<Scenario> scenarios) {
             this.application = Objects.requireNonNull(application, "application");
-            this.connector = Objects.requireNonNull(connector, "connector");
+            this.connector = connector;
+            this.scenarios = scenarios;
+            this.workloads = scenarios.isEmpty() ? Workloads.all() : List.of();
         }
 
         /** Sets where the nodes run. Default: local processes. */
@@ -130,6 +147,7 @@ public final class Harness {
         /** Sets the workloads, which run at the same time. Default: all built-in ones. */
         public Builder workloads(List<Workload> workloads) {
             require(!workloads.isEmpty(), "a run needs at least one workload");
+            require(scenarios.isEmpty(), "a run has either scenarios or workloads");
             this.workloads = List.copyOf(workloads);
             return this;
         }
@@ -208,6 +226,7 @@ public final class Harness {
                                     .mapToObj(number -> "n" + number)
                                     .toList(),
                             workloads,
+                            scenarios,
                             nemeses,
                             skipUnsupported,
                             duration,

@@ -3,6 +3,7 @@ package dev.lockstep.raft.harness;
 import dev.lockstep.raft.harness.history.Call;
 import dev.lockstep.raft.harness.history.HistoryReader;
 import dev.lockstep.raft.harness.workload.HistoryCheck;
+import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workload;
 import dev.lockstep.raft.testkit.report.RunReport.Result;
 import java.io.IOException;
@@ -18,16 +19,18 @@ final class HistoryAnalysis {
     private final Set<String> withoutWrites = new TreeSet<>();
     private long successes;
 
-    private HistoryAnalysis(Findings findings, List<Workload> workloads) {
+    private HistoryAnalysis(Findings findings, List<Workload> workloads, List<Scenario> scenarios) {
         this.findings = findings;
         workloads.forEach(workload -> withoutWrites.add(workload.name()));
+        scenarios.forEach(scenario -> withoutWrites.add(scenario.name()));
     }
 
-    static HistoryAnalysis addTo(Findings findings, Path history, List<Workload> workloads)
+    static HistoryAnalysis addTo(
+            Findings findings, Path history, List<Workload> workloads, List<Scenario> scenarios)
             throws IOException {
-        HistoryAnalysis analysis = new HistoryAnalysis(findings, workloads);
+        HistoryAnalysis analysis = new HistoryAnalysis(findings, workloads, scenarios);
         HistoryReader.read(history, analysis::count);
-        HistoryCheck.check(history, workloads).forEach(findings::add);
+        HistoryCheck.check(history, workloads, scenarios).forEach(findings::add);
         return analysis;
     }
 

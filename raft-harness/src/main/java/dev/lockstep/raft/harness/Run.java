@@ -7,6 +7,9 @@ import dev.lockstep.raft.harness.nemesis.RecoveryException;
 import dev.lockstep.raft.harness.nemesis.Schedule;
 import dev.lockstep.raft.harness.workload.Client;
 import dev.lockstep.raft.harness.workload.Clients;
+import dev.lockstep.raft.harness.workload.Load;
+import dev.lockstep.raft.harness.workload.Scenario;
+import dev.lockstep.raft.harness.workload.ScenarioLoad;
 import dev.lockstep.raft.harness.workload.Workload;
 import dev.lockstep.raft.testkit.report.Outage;
 import dev.lockstep.raft.testkit.report.RunReport.Result;
@@ -17,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** One test run: startup, load with faults, final reads, shutdown, checks and the report. */
 final class Run {
@@ -86,7 +90,10 @@ final class Run {
         describe("Backend", plan.backend().name() + ", " + plan.nodes().size() + " nodes");
         describe(
                 "Workloads",
-                plan.workloads().stream().map(Workload::name).collect(Collectors.joining(", ")));
+                Stream.concat(
+                                plan.workloads().stream().map(Workload::name),
+                                plan.scenarios().stream().map(Scenario::name))
+                        .collect(Collectors.joining(", ")));
         describe(
                 "Load",
                 "up to " + plan.rate() + " operations/s for " + plan.duration().toSeconds() + " s");
@@ -122,23 +129,32 @@ final class Run {
         if (!start(cluster, nemeses)) {
             return;
         }
-        Client.Factory factory =
-                (node, timeout) -> plan.connector().connect(cluster.clientAddress(node), timeout);
         long originNanos = System.nanoTime();
-        try (Clients clients =
-                Clients.start(
-                        plan.workloads(),
-                        plan.nodes(),
-                        factory,
-                        plan.rate(),
-                        plan.seed(),
-                        history,
-                        originNanos)) {
+        try (Load clients = startLoad(cluster, originNanos)) {
             attempt(() -> injectFaults(cluster, nemeses, clients, originNanos));
             if (!interrupted) {
                 finish(cluster, clients);
             }
         }
+    }
+
+    private Load startLoad(Cluster cluster, long originNanos) throws IOException {
+        Harness.Connector connector = plan.connector();
+        if (connector == null) {
+            var addresses = plan.nodes().stream().map(cluster::clientAddress).toList();
+            return new ScenarioLoad(
+                    plan.scenarios(), addresses, plan.rate(), plan.seed(), history, originNanos);
+        }
+        Client.Factory factory =
+                (node, timeout) -> connector.connect(cluster.clientAddress(node), timeout);
+        return Clients.start(
+                plan.workloads(),
+                plan.nodes(),
+                factory,
+                plan.rate(),
+                plan.seed(),
+                history,
+                originNanos);
     }
 
     private boolean start(Cluster cluster, List<Nemesis> nemeses)
@@ -164,7 +180,7 @@ final class Run {
     }
 
     private void injectFaults(
-            Cluster cluster, List<Nemesis> nemeses, Clients clients, long originNanos)
+            Cluster cluster, List<Nemesis> nemeses, Load clients, long originNanos)
             throws IOException, InterruptedException {
         try (RunMonitor monitor =
                 new RunMonitor(cluster, clients, findings.report(), plan.progress(), originNanos)) {
@@ -196,13 +212,17 @@ final class Run {
     }
 
     /** After a failure, reads from the nodes that still serve: they may reveal a lost write. */
-    private void finish(Cluster cluster, Clients clients) throws InterruptedException {
+    private void finish(Cluster cluster, Load clients) throws InterruptedException {
         List<String> nodes = plan.nodes();
         if (findings.report().result() != Result.PASSED) {
             attempt(() -> heal(cluster));
             nodes = nodes.stream().filter(cluster::isReady).toList();
         }
-        plan.progress().accept("Reading every key on " + nodes.size() + " nodes");
+        plan.progress()
+                .accept(
+                        plan.workloads().isEmpty()
+                                ? "Waiting for the clients to finish"
+                                : "Reading every key on " + nodes.size() + " nodes");
         clients.finish(nodes, plan.patience());
         if (nodes.equals(plan.nodes())) {
             ReplicaComparison.addTo(findings, cluster, plan.patience());
@@ -227,7 +247,7 @@ final class Run {
     }
 
     private void checkHistory() throws IOException {
-        HistoryAnalysis.addTo(findings, history, plan.workloads())
+        HistoryAnalysis.addTo(findings, history, plan.workloads(), plan.scenarios())
                 .requireProgress(plan.minOperations());
     }
 }

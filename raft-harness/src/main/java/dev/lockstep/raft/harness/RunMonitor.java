@@ -2,7 +2,7 @@ package dev.lockstep.raft.harness;
 
 import dev.lockstep.raft.harness.cluster.Cluster;
 import dev.lockstep.raft.harness.nemesis.Schedule;
-import dev.lockstep.raft.harness.workload.Clients;
+import dev.lockstep.raft.harness.workload.Load;
 import dev.lockstep.raft.testkit.check.Operation.Outcome;
 import dev.lockstep.raft.testkit.report.RunReport;
 import java.time.Duration;
@@ -38,7 +38,7 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
     /** Starts monitoring. No one else may use the report until this is closed. */
     RunMonitor(
             Cluster cluster,
-            Clients clients,
+            Load clients,
             RunReport report,
             Consumer<String> progress,
             long originNanos) {
@@ -101,7 +101,7 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
         }
     }
 
-    private synchronized void printStatus(Clients clients) {
+    private synchronized void printStatus(Load clients) {
         if (!threads.isShutdown()) {
             print(
                     String.format(

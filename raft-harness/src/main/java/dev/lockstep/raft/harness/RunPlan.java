@@ -3,6 +3,7 @@ package dev.lockstep.raft.harness;
 import dev.lockstep.raft.harness.cluster.Application;
 import dev.lockstep.raft.harness.cluster.Backend;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
+import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workload;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,14 +14,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a run, as described by {@link Harness.Builder}.
  *
+ * @param connector null if the run has scenarios instead of workloads
  * @param patience how long a cluster without faults may take to start, serve or converge
  */
 record RunPlan(
         Application application,
-        Harness.Connector connector,
+        Harness.@Nullable Connector connector,
         Backend backend,
         List<String> nodes,
         List<Workload> workloads,
+        List<Scenario> scenarios,
         List<Nemesis> nemeses,
         boolean skipUnsupported,
         Duration duration,

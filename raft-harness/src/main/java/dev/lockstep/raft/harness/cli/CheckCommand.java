@@ -2,6 +2,7 @@ package dev.lockstep.raft.harness.cli;
 
 import dev.lockstep.raft.harness.Harness;
 import dev.lockstep.raft.harness.RunResult;
+import dev.lockstep.raft.harness.coordination.CoordinationApplication;
 import dev.lockstep.raft.harness.workload.Workloads;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /** The offline check. */
-@Command(name = "check", description = "Checks a saved history for linearizability.")
+@Command(name = "check", description = "Checks a saved history again.")
 final class CheckCommand implements Callable<Integer> {
     @Parameters(paramLabel = "HISTORY", description = "An NDJSON file, or the directory of a run.")
     private Path history = Path.of("");
@@ -32,7 +33,8 @@ final class CheckCommand implements Callable<Integer> {
             throw new IOException(report + " exists; choose a new file for --report");
         }
         Path file = Files.isDirectory(history) ? history.resolve(Harness.HISTORY_FILE) : history;
-        RunResult result = Harness.check(file, Workloads.all());
+        RunResult result =
+                Harness.check(file, Workloads.all(), CoordinationApplication.scenarios());
         if (report != null) {
             result.report().writeHtml(report);
         }

@@ -1,12 +1,15 @@
 package dev.lockstep.raft.harness.cli;
 
 import dev.lockstep.raft.harness.Harness;
+import dev.lockstep.raft.harness.coordination.CoordinationApplication;
 import dev.lockstep.raft.harness.kv.KvApplication;
 import dev.lockstep.raft.harness.kv.KvClient;
 import dev.lockstep.raft.harness.kv.KvImage;
 import dev.lockstep.raft.harness.nemesis.Nemeses;
 import dev.lockstep.raft.harness.nemesis.Nemesis;
+import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.Workloads;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -22,10 +26,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A run against the key-value server of this repository. */
+/** A run against the key-value server or the coordination service of this repository. */
 @Command(
         name = "raft-harness/run",
-        description = "Runs examples/kv under load and faults, and checks what its clients saw.",
+        description = "Runs a cluster under load and faults, and checks what its clients saw.",
         subcommands = CheckCommand.class,
         sortOptions = false,
         abbreviateSynopsis = true,
@@ -43,7 +47,10 @@ final class RunCommand implements Callable<Integer> {
     @Option(
             names = "--workload",
             paramLabel = "LIST",
-            description = "Any of register, counter, set and append, with commas (all).")
+            description = {
+                "For examples/kv, any of register, counter, set and append, with commas (all).",
+                "For raft-coordination, lock, watch or both."
+            })
     private String workload = "all";
 
     @Option(
@@ -124,6 +131,10 @@ final class RunCommand implements Callable<Integer> {
                     "unknown backend '" + backend + "'; use process or docker");
         }
         List<Nemesis> nemeses = Nemeses.parse(nemesis);
+        List<Scenario> scenarios = scenarios();
+        if (!scenarios.isEmpty()) {
+            return runCoordination(scenarios, nemeses);
+        }
         // Reject invalid options before the slow build of the released commit.
         configure(new KvApplication(List.of(), List.of()), nemeses);
         List<Path> current = currentClassPath();
@@ -138,14 +149,46 @@ final class RunCommand implements Callable<Integer> {
         return harness.build().run().passed() ? 0 : 1;
     }
 
+    private List<Scenario> scenarios() {
+        List<String> names =
+                Stream.of(workload.split(",", -1)).map(String::strip).distinct().toList();
+        List<Scenario> scenarios =
+                CoordinationApplication.scenarios().stream()
+                        .filter(scenario -> names.contains(scenario.name()))
+                        .toList();
+        if (!scenarios.isEmpty() && scenarios.size() < names.size()) {
+            throw new IllegalArgumentException(
+                    "lock and watch use their own server; run other workloads separately");
+        }
+        return scenarios;
+    }
+
+    private int runCoordination(List<Scenario> scenarios, List<Nemesis> nemeses)
+            throws IOException, InterruptedException {
+        if (!backend.equals("process")) {
+            throw new IllegalArgumentException(
+                    "lock and watch have no container image; use --backend process");
+        }
+        String prefix =
+                classPathPrefix == null ? "" : classPathPrefix.toRealPath() + File.pathSeparator;
+        try (var application =
+                new CoordinationApplication(prefix + System.getProperty("java.class.path"))) {
+            Harness.Builder harness = configure(Harness.builder(application, scenarios), nemeses);
+            return harness.build().run().passed() ? 0 : 1;
+        }
+    }
+
     private Harness.Builder configure(KvApplication application, List<Nemesis> nemeses) {
-        Harness.Builder harness =
-                Harness.builder(application, KvClient::new)
-                        .nodes(nodes)
-                        .workloads(Workloads.named(workload))
-                        .duration(Duration.ofMillis(Math.round(minutes * 60_000)))
-                        .rate(rate)
-                        .progress(this::print);
+        return configure(
+                Harness.builder(application, KvClient::new).workloads(Workloads.named(workload)),
+                nemeses);
+    }
+
+    private Harness.Builder configure(Harness.Builder harness, List<Nemesis> nemeses) {
+        harness.nodes(nodes)
+                .duration(Duration.ofMillis(Math.round(minutes * 60_000)))
+                .rate(rate)
+                .progress(this::print);
         Optional.ofNullable(seed).ifPresent(harness::seed);
         Optional.ofNullable(minOperations).ifPresent(harness::minOperations);
         Optional.ofNullable(out).ifPresent(harness::directory);

@@ -14,7 +14,7 @@ import java.util.Locale;
  * immediately.
  */
 @SuppressWarnings("AddressSelection") // a literal has one address
-final class ReservedPort implements AutoCloseable {
+public final class ReservedPort implements AutoCloseable {
     private static final boolean CAN_HOLD =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).contains("linux");
 
@@ -23,7 +23,8 @@ final class ReservedPort implements AutoCloseable {
     private final Socket holder;
     private final int number;
 
-    ReservedPort() throws IOException {
+    /** Reserves a free port. */
+    public ReservedPort() throws IOException {
         holder = new Socket();
         holder.setReuseAddress(true);
         holder.bind(new InetSocketAddress(HOST, 0));
@@ -33,7 +34,8 @@ final class ReservedPort implements AutoCloseable {
         }
     }
 
-    InetSocketAddress address() {
+    /** Returns the address for the server to listen on. */
+    public InetSocketAddress address() {
         return new InetSocketAddress(HOST, number);
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
  * @param ok the number of operations that succeeded
  * @param failed the number that had no effect
  * @param unknown the number with an unknown outcome
- * @param explanation a diagnosis; empty if the check passed
+ * @param explanation a diagnosis; if the check passed, empty or a summary of what it verified
  * @param involved the few operations that show a violation, starting with the one whose result is
  *     impossible; otherwise empty
  */

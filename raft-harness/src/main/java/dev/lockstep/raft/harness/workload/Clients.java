@@ -29,7 +29,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>One thread controls an instance. Any thread may read the counts or close it.
  */
-public final class Clients implements AutoCloseable {
+public final class Clients implements Load {
     private static final Duration WRITER_TIMEOUT = Duration.ofSeconds(1);
     private static final Duration READER_TIMEOUT = Duration.ofMillis(250);
     private static final Duration FINAL_READ_TIMEOUT = Duration.ofSeconds(3);
@@ -103,12 +103,12 @@ public final class Clients implements AutoCloseable {
         return clients;
     }
 
-    /** Returns the number of operations that have ended with this outcome. */
+    @Override
     public long count(Outcome outcome) {
         return history.count(outcome);
     }
 
-    /** Returns the number of writes that have succeeded. */
+    @Override
     public long acknowledgedWrites() {
         return history.acknowledgedWrites();
     }
@@ -119,6 +119,7 @@ public final class Clients implements AutoCloseable {
      * @param patience how long to retry one read
      * @throws IllegalStateException if a client threw an exception, or a node does not serve a read
      */
+    @Override
     public void finish(List<String> nodes, Duration patience) throws InterruptedException {
         stop.countDown();
         await(load, STOP_TIMEOUT.toNanos());
@@ -147,13 +148,13 @@ public final class Clients implements AutoCloseable {
         stop.countDown();
         threads.shutdown();
         try (history) {
-            if (!awaitTermination()) {
+            if (!awaitTermination(threads)) {
                 history.abandon();
             }
         }
     }
 
-    private boolean awaitTermination() {
+    static boolean awaitTermination(ExecutorService threads) {
         boolean interrupted = Thread.interrupted();
         try {
             return threads.awaitTermination(STOP_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
@@ -230,8 +231,7 @@ public final class Clients implements AutoCloseable {
         return System.nanoTime() - originNanos;
     }
 
-    private static void await(List<Future<?>> tasks, long timeoutNanos)
-            throws InterruptedException {
+    static void await(List<Future<?>> tasks, long timeoutNanos) throws InterruptedException {
         for (Future<?> task : tasks) {
             try {
                 task.get(timeoutNanos, TimeUnit.NANOSECONDS);
@@ -245,7 +245,7 @@ public final class Clients implements AutoCloseable {
         }
     }
 
-    private static Thread daemon(Runnable task) {
+    static Thread daemon(Runnable task) {
         Thread thread = new Thread(task, "harness-client");
         thread.setDaemon(true);
         return thread;

@@ -23,6 +23,8 @@ class MainTest {
     @CsvSource({
         "--backend vm, use process or docker",
         "--workload queue, unknown workload",
+        "'--workload lock,set', run other workloads separately",
+        "--workload watch --backend docker, use --backend process",
         "--nemesis flood, unknown nemesis",
         "--nodes 2, must be 3 to 9",
         "--minutes 0, must be positive",

@@ -1,0 +1,136 @@
+package dev.lockstep.raft.harness.coordination;
+
+import dev.lockstep.raft.client.RaftClient;
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.Permit;
+import dev.lockstep.raft.harness.history.Call;
+import dev.lockstep.raft.harness.history.Request;
+import dev.lockstep.raft.harness.history.Response;
+import dev.lockstep.raft.harness.workload.CheckResult;
+import dev.lockstep.raft.harness.workload.Scenario;
+import dev.lockstep.raft.harness.workload.ScenarioClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Clients contend for one lock and write to a resource that rejects stale tokens. One of them
+ * regularly pauses between checking that it holds the lock and writing.
+ */
+final class LockScenario implements Scenario {
+    static final String NAME = "lock";
+
+    private static final Duration LEASE_TTL = Duration.ofSeconds(2);
+    private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration PAUSE_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(20);
+    private static final int CLIENTS = 4;
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<Script> clients() {
+        Resource resource = new Resource();
+        return IntStream.range(0, CLIENTS)
+                .<Script>mapToObj(number -> client -> contend(client, resource, number == 0))
+                .toList();
+    }
+
+    @Override
+    public CheckResult check(List<Call> calls) {
+        return LockCheck.check(calls);
+    }
+
+    private static void contend(ScenarioClient client, Resource resource, boolean pauses)
+            throws InterruptedException {
+        PausableClient process = new PausableClient();
+        try (RaftClient remote = CoordinationApplication.connect(client);
+                Coordination coordination =
+                        process.connect(remote.group(CoordinationServer.GROUP), LEASE_TTL)) {
+            FencedLock lock = coordination.lock(NAME);
+            long nextPauseNanos = 0;
+            while (client.awaitTurn()) {
+                try (Permit permit = acquire(client, lock)) {
+                    if (permit == null || !isHeld(client, permit)) {
+                        continue;
+                    }
+                    if (pauses && client.now() >= nextPauseNanos) {
+                        pauseUntilReplaced(client, process, resource, permit.token());
+                        nextPauseNanos = client.now() + PAUSE_INTERVAL.toNanos();
+                    }
+                    resource.write(client, permit.token());
+                    isHeld(client, permit);
+                }
+            }
+            // Another workload's progress must not hide a lock that is stuck.
+            lock.tryAcquire(FINAL_ACQUIRE_TIMEOUT)
+                    .orElseThrow(
+                            () ->
+                                    new IllegalStateException(
+                                            "the lock stayed unavailable after the last fault"))
+                    .close();
+        }
+    }
+
+    private static @Nullable Permit acquire(ScenarioClient client, FencedLock lock)
+            throws InterruptedException {
+        long start = client.now();
+        Permit permit = lock.tryAcquire(ACQUIRE_TIMEOUT).orElse(null);
+        client.record(
+                Request.of(NAME, NAME, "acquire"),
+                permit == null
+                        ? Response.failed("timed out")
+                        : Response.ok(Long.toString(permit.token())),
+                start);
+        return permit;
+    }
+
+    private static boolean isHeld(ScenarioClient client, Permit permit) {
+        long start = client.now();
+        boolean held = permit.isHeld();
+        client.record(
+                request(Request.READ, permit.token()), Response.ok(held ? "held" : "lost"), start);
+        return held;
+    }
+
+    private static void pauseUntilReplaced(
+            ScenarioClient client, PausableClient process, Resource resource, long token)
+            throws InterruptedException {
+        process.pause();
+        try {
+            while (client.awaitTurn()) {
+                if (resource.isStale(token)) {
+                    return;
+                }
+            }
+        } finally {
+            process.resume();
+        }
+    }
+
+    private static Request request(String function, long token) {
+        return Request.of(NAME, NAME, function, Long.toString(token));
+    }
+
+    /** Stands for a database that remembers the highest token. It records writes in their order. */
+    private static final class Resource {
+        private long highestToken;
+
+        synchronized boolean isStale(long token) {
+            return token < highestToken;
+        }
+
+        synchronized void write(ScenarioClient client, long token) {
+            client.record(
+                    request("write", token),
+                    Response.ok(isStale(token) ? "fenced" : "accepted"),
+                    client.now());
+            highestToken = Math.max(highestToken, token);
+        }
+    }
+}

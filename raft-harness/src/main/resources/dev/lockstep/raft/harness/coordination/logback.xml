@@ -1,0 +1,12 @@
+<!-- Logging for CoordinationServer. -->
+<configuration>
+    <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
+        <target>System.err</target>
+        <encoder>
+            <pattern>%d{HH:mm:ss.SSS} %level %logger{0}: %msg%n</pattern>
+        </encoder>
+    </appender>
+    <root level="INFO">
+        <appender-ref ref="stderr"/>
+    </root>
+</configuration>
