@@ -1,0 +1,72 @@
+package com.example.inventory;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.coordination.RateLimiter;
+import dev.lockstep.raft.coordination.map.Compare;
+import dev.lockstep.raft.coordination.map.KeyValue;
+import dev.lockstep.raft.coordination.map.Listing;
+import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.map.Transaction;
+import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.node.Subscription;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+
+/** The samples of the map and counter guides. */
+final class SharedData {
+    private SharedData() {}
+
+    static String configure(Coordination coordination) {
+        DistributedMap config = coordination.map("config");
+        config.put("db/pool-size", "20");
+        String poolSize = config.get("db/pool-size").map(KeyValue::text).orElse("10");
+        return poolSize;
+    }
+
+    static Lease register(Coordination coordination) {
+        Lease lease = coordination.lease(Duration.ofSeconds(10));
+        coordination.map("services").put("orders/instance-1", "orders-1:8080", lease);
+        return lease;
+    }
+
+    static Subscription discover(
+            Coordination coordination, AtomicReference<Map<String, String>> addresses) {
+        DistributedMap services = coordination.map("services");
+        Subscription discovery = services.observe("orders/", all -> addresses.set(all.texts()));
+        return discovery;
+    }
+
+    static boolean failOver(DistributedMap config) {
+        KeyValue primary = config.get("db/primary").orElseThrow();
+        Transaction failover =
+                Transaction.when(Compare.revision("db/primary", primary.modRevision()))
+                        .then(Write.put("db/primary", "db-2"), Write.delete("db/standby"));
+        boolean switched = config.commit(failover).succeeded();
+        return switched;
+    }
+
+    static Subscription follow(
+            DistributedMap config, Consumer<KeyValue> load, Consumer<MapChange> update) {
+        Listing current = config.list("db/");
+        current.entries().forEach(load);
+        Subscription watch = config.watch("db/", current.revision(), update);
+        return watch;
+    }
+
+    static long nextInvoice(Coordination coordination) {
+        long invoice = coordination.atomicLong("invoices").incrementAndGet();
+        return invoice;
+    }
+
+    static void throttle(Coordination coordination, Runnable sendMail) {
+        // Bursts of up to 20, and 100 per minute on average, over all processes.
+        RateLimiter mail = coordination.rateLimiter("mail", 20, 100, Duration.ofMinutes(1));
+        if (mail.tryAcquire()) {
+            sendMail.run();
+        }
+    }
+}
