@@ -1,0 +1,56 @@
+package dev.lockstep.raft.benchmarks.coordination;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.Lock;
+
+/** Runs the servers and clients of one system. */
+interface Adapter {
+    String LOOPBACK = "127.0.0.1";
+
+    /** Names the system and the primitives that are measured. */
+    String description();
+
+    /** States what an acknowledged operation survives. */
+    String durability();
+
+    /**
+     * Starts a server that runs until the process exits, and waits until its cluster has formed.
+     *
+     * @param index this server's position in {@code servers}
+     * @return the workloads that run inside the server, by name
+     */
+    Map<String, Workload> serve(int index, List<Ports> servers, Path directory) throws Exception;
+
+    /** Opens a client with its own connections and session. It lasts until the process exits. */
+    Client connect(List<Ports> servers) throws Exception;
+
+    /** Returns the client workloads that only this system has, by name. */
+    default Map<String, Workload> ownWorkloads(List<Ports> servers) {
+        return Map.of();
+    }
+
+    /** A thread-safe client. */
+    interface Client {
+        Mutex mutex(String name);
+
+        /** Sets a watched key and waits for the acknowledgement. */
+        void put(String key, String value) throws Exception;
+
+        /** Calls the listener once for each later change of the key. */
+        void watch(String key, Runnable listener) throws Exception;
+    }
+
+    /** The blocking calls of a distributed lock. */
+    record Mutex(Action lock, Action unlock) {
+        static Mutex of(Lock lock) {
+            return new Mutex(lock::lock, lock::unlock);
+        }
+    }
+
+    /** A call that may throw a checked exception. */
+    interface Action {
+        void run() throws Exception;
+    }
+}

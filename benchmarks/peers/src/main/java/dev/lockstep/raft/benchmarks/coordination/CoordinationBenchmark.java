@@ -1,0 +1,156 @@
+package dev.lockstep.raft.benchmarks.coordination;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Measures locks, watches and remote writes, on one system after another. */
+@CommandLine.Command(
+        name = "benchmarks/coordination",
+        sortOptions = false,
+        showDefaultValues = true)
+public final class CoordinationBenchmark implements Callable<Integer> {
+    /** Hazelcast asks for the module options, without which it uses slower code. */
+    private static final List<String> JVM_FLAGS =
+            List.of(
+                    "-Xms512m",
+                    "-Xmx512m",
+                    "-XX:+UseG1GC",
+                    "-XX:+AlwaysPreTouch",
+                    "--add-modules=java.se",
+                    "--add-exports=java.base/jdk.internal.ref=ALL-UNNAMED",
+                    "--add-opens=java.base/java.lang=ALL-UNNAMED",
+                    "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+                    "--add-opens=java.management/sun.management=ALL-UNNAMED",
+                    "--add-opens=jdk.management/com.sun.management.internal=ALL-UNNAMED");
+
+    private enum Cell {
+        UNCONTENDED,
+        CONTENDED,
+        SINGLE,
+        WATCH,
+        WRITES
+    }
+
+    @Parameters(paramLabel = "DIRECTORY", description = "Receives a new subdirectory for each run.")
+    private Path directory = Path.of("");
+
+    @Option(names = "--systems", split = ",", description = "Systems, in the order of the run.")
+    private List<Product> systems = new ArrayList<>(List.of(Product.values()));
+
+    @Option(names = "--cells", split = ",", description = "Cells, in the order of the run.")
+    private List<Cell> cells = new ArrayList<>(List.of(Cell.values()));
+
+    @Option(names = "--clients", description = "Threads in the contended and uncontended cells.")
+    private int clients = 64;
+
+    @Option(names = "--connections", description = "Client instances. Default: one per thread.")
+    private @Nullable Integer connections;
+
+    @Option(names = "--warm-up", description = "Seconds of warm-up per cell.")
+    private double warmUpSeconds = 6;
+
+    @Option(names = "--seconds", description = "Seconds of measurement per cell.")
+    private double seconds = 4;
+
+    @Option(names = "--jvm", description = "An additional flag for every server and client JVM.")
+    private List<String> extraFlags = new ArrayList<>();
+
+    private CoordinationBenchmark() {}
+
+    /** Runs the benchmark. Exits with 1 if a system failed, or 2 if an argument is invalid. */
+    public static void main(String[] arguments) {
+        CommandLine command = new CommandLine(new CoordinationBenchmark());
+        System.exit(command.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        int instances = connections == null ? clients : connections;
+        if (clients < 2 || instances < 1 || instances > clients) {
+            return invalid("--clients must be at least 2, and --connections from 1 to --clients");
+        }
+        if (!(seconds >= 0.1 && warmUpSeconds >= 0.1)) {
+            return invalid("--seconds and --warm-up must be at least 0.1");
+        }
+        List<Product> selected =
+                systems.stream().distinct().filter(each -> !workloads(each).isEmpty()).toList();
+        if (selected.isEmpty()) {
+            return invalid("only lockstep has the cell 'writes'; add it to --systems");
+        }
+        Path run = Files.createTempDirectory(Files.createDirectories(directory), "run-");
+        List<String> flags = Stream.concat(JVM_FLAGS.stream(), extraFlags.stream()).toList();
+        System.out.printf("Data and logs: %s (%s)%n", run, Files.getFileStore(run).type());
+        System.out.printf("JDK %s: %s%n", Runtime.version(), String.join(" ", flags));
+        System.out.printf(
+                "%s cores; %s threads on %s client instances; warm-up %s s, measured %s s%n",
+                Runtime.getRuntime().availableProcessors(),
+                clients,
+                instances,
+                warmUpSeconds,
+                seconds);
+        Report report = new Report();
+        int status = 0;
+        for (Product system : selected) {
+            report.heading(system);
+            try (Cluster cluster = new Cluster()) {
+                cluster.start(system, run.resolve(system.toString()), flags, clients, instances);
+                measure(system, cluster, report);
+            } catch (IOException e) {
+                System.err.println(system + " has incomplete results: " + e.getMessage());
+                status = 1;
+            }
+        }
+        report.printRatios();
+        return status;
+    }
+
+    private void measure(Product system, Cluster cluster, Report report)
+            throws IOException, InterruptedException {
+        cluster.run(Worker.EXCLUSION, duration(0.5));
+        System.out.println("  mutual exclusion: verified");
+        // All warm-ups come first, because a new workload makes the JIT recompile shared code.
+        for (String workload : workloads(system)) {
+            cluster.run(workload, duration(warmUpSeconds));
+        }
+        for (String workload : workloads(system)) {
+            Result result = cluster.run(workload, duration(seconds));
+            if (result.perSecond() == 0) {
+                throw new IOException(workload + " completed no operation; raise --seconds");
+            }
+            report.add(system, workload, result);
+        }
+    }
+
+    private List<String> workloads(Product system) {
+        List<String> names = new ArrayList<>();
+        for (Cell cell : new LinkedHashSet<>(cells)) {
+            if (cell != Cell.WRITES) {
+                names.add(cell.name().toLowerCase(Locale.ROOT));
+            } else if (system == Product.LOCKSTEP) {
+                names.addAll(List.of(WriteWorkload.REMOTE, WriteWorkload.EMBEDDED));
+            }
+        }
+        return names;
+    }
+
+    private static Duration duration(double seconds) {
+        return Duration.ofMillis(Math.round(seconds * 1_000));
+    }
+
+    private static int invalid(String message) {
+        System.err.println(message);
+        return CommandLine.ExitCode.USAGE;
+    }
+}

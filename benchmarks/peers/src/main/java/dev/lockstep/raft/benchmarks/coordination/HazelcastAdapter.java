@@ -1,0 +1,93 @@
+package dev.lockstep.raft.benchmarks.coordination;
+
+import com.hazelcast.client.HazelcastClient;
+import com.hazelcast.client.config.ClientConfig;
+import com.hazelcast.config.Config;
+import com.hazelcast.config.NetworkConfig;
+import com.hazelcast.core.Hazelcast;
+import com.hazelcast.core.HazelcastInstance;
+import com.hazelcast.instance.BuildInfoProvider;
+import com.hazelcast.map.IMap;
+import com.hazelcast.map.listener.EntryUpdatedListener;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Hazelcast's CP subsystem. Discovery and usage reports are off, so it uses only loopback. */
+final class HazelcastAdapter implements Adapter {
+    private static final String CLUSTER = "benchmark";
+    private static final Map<String, String> PROPERTIES =
+            Map.of(
+                    "hazelcast.phone.home.enabled", "false",
+                    "hazelcast.discovery.enabled", "false",
+                    "hazelcast.socket.bind.any", "false",
+                    "hazelcast.shutdownhook.enabled", "false",
+                    "hazelcast.wait.seconds.before.join", "0",
+                    "hazelcast.logging.type", "slf4j");
+
+    @Override
+    public String description() {
+        return "CP FencedLock and an IMap listener, on Hazelcast "
+                + BuildInfoProvider.getBuildInfo().getVersion();
+    }
+
+    @Override
+    public String durability() {
+        return "memory only; locks on a majority, the map with one backup and no consensus";
+    }
+
+    @Override
+    public Map<String, Workload> serve(int index, List<Ports> servers, Path directory)
+            throws InterruptedException {
+        Config config = new Config().setClusterName(CLUSTER);
+        PROPERTIES.forEach(config::setProperty);
+        config.getCPSubsystemConfig().setCPMemberCount(servers.size()).setGroupSize(servers.size());
+        NetworkConfig network = config.getNetworkConfig();
+        network.setPort(servers.get(index).peer()).setPortAutoIncrement(false);
+        network.getInterfaces().setEnabled(true).addInterface(LOOPBACK);
+        network.getJoin().getAutoDetectionConfig().setEnabled(false);
+        network.getJoin().getMulticastConfig().setEnabled(false);
+        network.getJoin().getTcpIpConfig().setEnabled(true).setMembers(addresses(servers));
+        var cp = Hazelcast.newHazelcastInstance(config).getCPSubsystem();
+        if (!cp.getCPSubsystemManagementService()
+                .awaitUntilDiscoveryCompleted(1, TimeUnit.MINUTES)) {
+            throw new IllegalStateException("the CP subsystem did not form within a minute");
+        }
+        return Map.of();
+    }
+
+    @Override
+    public Client connect(List<Ports> servers) {
+        ClientConfig config = new ClientConfig().setClusterName(CLUSTER);
+        PROPERTIES.forEach(config::setProperty);
+        config.getMetricsConfig().setEnabled(false); // idle clients would collect and send them
+        config.getNetworkConfig().getAutoDetectionConfig().setEnabled(false);
+        config.getNetworkConfig().getCloudConfig().setEnabled(false);
+        config.getNetworkConfig().setAddresses(addresses(servers));
+        HazelcastInstance client = HazelcastClient.newHazelcastClient(config);
+        IMap<String, String> map = client.getMap("benchmark");
+        return new Client() {
+            @Override
+            public Mutex mutex(String name) {
+                return Mutex.of(client.getCPSubsystem().getLock(name));
+            }
+
+            @Override
+            public void put(String key, String value) {
+                map.set(key, value);
+            }
+
+            @Override
+            public void watch(String key, Runnable listener) {
+                EntryUpdatedListener<String, String> updates = event -> listener.run();
+                map.set(key, "");
+                map.addEntryListener(updates, key, true);
+            }
+        };
+    }
+
+    private static List<String> addresses(List<Ports> servers) {
+        return servers.stream().map(Ports::peerAddress).toList();
+    }
+}
