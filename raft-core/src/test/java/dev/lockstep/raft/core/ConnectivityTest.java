@@ -117,6 +117,7 @@ class ConnectivityTest {
     }
 
     @Test
+    @Tag("slow")
     void everyGraphOfThreeWithAFreshHubElectsWithinFourElectionTimeouts() {
         for (long edges = 0; edges < 512; edges++) {
             if ((edges & 0b100_010_001) != 0) {

@@ -43,7 +43,7 @@ class RaftSimulationTest {
     @Test
     @Tag("slow")
     void equalSeedsTakeTheSameSteps() {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= SEEDS / 60; seed++) {
             SimulationReport first = new RaftSimulation(seed).run();
             SimulationReport second = new RaftSimulation(seed).run();
             assertThat(second.trace()).isEqualTo(first.trace());
@@ -75,6 +75,7 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void aRunOfOneNodeWorksToo() {
         assertThat(new RaftSimulation(2, FaultPlan.none(1)).run().ok()).isGreaterThan(1_000);
     }

@@ -50,6 +50,7 @@ class SimulationOfTest {
     }
 
     @Test
+    @Tag("slow")
     void ownStateMachinesSurviveTheFaultsOfTheirSeeds() {
         SimulationOf simulation = adding(RaftSimulation.of(Sum::new));
         for (long seed = 1; seed <= 10; seed++) {

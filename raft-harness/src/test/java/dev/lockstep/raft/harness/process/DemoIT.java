@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
  * has made, without the sources.
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
-@Tag("slow")
+@Tag("long")
 class DemoIT {
     private static final Path EXAMPLE =
             Path.of("..", "examples", "kv").toAbsolutePath().normalize();

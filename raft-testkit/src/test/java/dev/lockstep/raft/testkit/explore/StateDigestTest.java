@@ -9,8 +9,10 @@ import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class StateDigestTest {
     /** What may differ between states that count as one, and why. */
     private static final Set<String> MAY_DIFFER =

@@ -37,7 +37,7 @@ class MutantsTest {
     }
 
     @Test
-    @Tag("slow")
+    @Tag("long")
     void everyMutantCompiles(@TempDir Path folder) throws Exception {
         List<String> broken = new ArrayList<>();
         try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {

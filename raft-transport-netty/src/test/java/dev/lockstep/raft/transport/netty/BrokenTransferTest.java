@@ -25,10 +25,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A snapshot of many parts over real sockets, which don't last as long as it takes. */
+@Tag("slow")
 class BrokenTransferTest extends LeakChecked {
     private static final int BLOBS = 24;
     private static final int BLOB_BYTES = 256 * 1024;
