@@ -13,7 +13,7 @@
     <properties>
         <maven.compiler.release>17</maven.compiler.release>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-        <consumer.excludes>**/SpringConsumer.java</consumer.excludes>
+        <consumer.excludes>**/Spring*.java</consumer.excludes>
         <consumer.java>${java.home}/bin/java</consumer.java>
         <consumer.options></consumer.options>
         <consumer.launch>-classpath %classpath dev.lockstep.consumers.PlainConsumer</consumer.launch>

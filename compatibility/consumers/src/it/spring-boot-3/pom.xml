@@ -42,15 +42,16 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
-            <artifactId>raft-storage</artifactId>
+            <artifactId>raft-spring-boot-starter</artifactId>
         </dependency>
         <dependency>
-            <groupId>dev.lockstep</groupId>
-            <artifactId>raft-transport-netty</artifactId>
+            <groupId>org.springframework.integration</groupId>
+            <artifactId>spring-integration-core</artifactId>
         </dependency>
         <dependency>
-            <groupId>dev.lockstep</groupId>
-            <artifactId>raft-metrics-micrometer</artifactId>
+            <groupId>net.javacrumbs.shedlock</groupId>
+            <artifactId>shedlock-core</artifactId>
+            <version>@shedlock.version@</version>
         </dependency>
     </dependencies>
 </project>
