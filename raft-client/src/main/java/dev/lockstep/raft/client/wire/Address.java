@@ -2,14 +2,18 @@ package dev.lockstep.raft.client.wire;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.regex.Pattern;
 
 /** A host name or IP address, and a port. */
 public record Address(String host, int port) {
+    private static final Pattern FORMAT =
+            Pattern.compile("(\\[[^\\]\\s]+]|[^\\s:=,/\\[\\]]+):\\d{1,5}");
+
     /** Parses {@code host:port}, with an IPv6 address in brackets. The port may be 0. */
     public static Address parse(String text) {
         String address = text.strip();
         int colon = address.lastIndexOf(':');
-        if (!address.matches("(\\[[^\\]\\s]+]|[^\\s:=,/\\[\\]]+):\\d{1,5}")
+        if (!FORMAT.matcher(address).matches()
                 || Integer.parseInt(address.substring(colon + 1)) > 65_535) {
             throw new IllegalArgumentException(
                     "an address is written as host:port, with a port up to 65535, not '"
@@ -17,7 +21,7 @@ public record Address(String host, int port) {
                             + "'");
         }
         return new Address(
-                address.substring(0, colon).replaceAll("[\\[\\]]", ""),
+                address.substring(0, colon).replace("[", "").replace("]", ""),
                 Integer.parseInt(address.substring(colon + 1)));
     }
 
