@@ -32,6 +32,7 @@ class MapCapacityTest {
     private static final int COUNT = 10_000;
 
     @Test
+    @Tag("long")
     void tenThousandLeasesAndWatchesFitIn256MiB(@TempDir Path directory, TestReporter reporter)
             throws Exception {
         Path output = directory.resolve("output");
@@ -124,16 +125,17 @@ class MapCapacityTest {
                         Write put =
                                 Write.put(i + "/address", "host:8080")
                                         .withLease(leases.get(i).id());
-                        return map.commitAsync(Transaction.of(put))
-                                .thenCompose(done -> puts.get(i));
+                        return map.commitAsync(Transaction.of(put));
                     });
+            forAll(puts::get);
             assertThat(map.list("").entries()).hasSize(COUNT + 1);
             System.gc();
             long usedBytes = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
             Files.writeString(Path.of(args[0]), Long.toString(usedBytes >> 20));
 
             assertThat(leases).allMatch(Lease::isValid);
-            forAll(i -> leases.get(i).revokeAsync().thenCompose(done -> deletes.get(i)));
+            forAll(i -> leases.get(i).revokeAsync());
+            forAll(deletes::get);
             assertThat(map.list("").entries()).hasSize(1);
             members.forEach(Coordination::close);
         }

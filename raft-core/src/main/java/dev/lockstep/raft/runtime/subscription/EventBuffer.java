@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.model.SubscriberTooSlow;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
@@ -24,11 +25,15 @@ final class EventBuffer {
     /** The approximate heap size of a batch or an event without its content. */
     private static final int OVERHEAD_BYTES = 96;
 
+    /** The most topics that a read looks up in order to shorten its scan. */
+    private static final int MAX_TOPIC_LOOKUPS = 32;
+
     private static final String ADVICE =
             ". The state is intact: read it with readStamped, and subscribe after the index of that read";
 
     private final GroupId group;
     private final NavigableMap<Long, EventBatch> batches = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, Long> lastIndexByTopic = new ConcurrentSkipListMap<>();
     private final EvictedTopics evicted = new EvictedTopics();
     private long sizeBytes;
     private volatile long evictedIndex;
@@ -49,15 +54,19 @@ final class EventBuffer {
             evicted.add(oldest);
             evictedIndex = oldest.index();
             batches.pollFirstEntry();
+            oldest.events()
+                    .forEach(event -> lastIndexByTopic.remove(event.topic(), oldest.index()));
             sizeBytes -= weightBytes(oldest);
         }
         batches.put(batch.index(), batch);
+        batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
         return weightBytes;
     }
 
     void skipTo(long index) {
         skippedIndex = index;
         batches.clear();
+        lastIndexByTopic.clear();
         sizeBytes = 0;
     }
 
@@ -70,7 +79,8 @@ final class EventBuffer {
         long throughIndex = Math.max(afterIndex, appliedIndex);
         List<EventBatch> page = new ArrayList<>();
         long pageBytes = 0;
-        for (EventBatch batch : batches.subMap(afterIndex, false, throughIndex, true).values()) {
+        long scanEnd = Math.max(afterIndex, Math.min(throughIndex, lastPossibleMatch(prefix)));
+        for (EventBatch batch : batches.subMap(afterIndex, false, scanEnd, true).values()) {
             EventBatch matching = filter(batch, prefix);
             if (matching != null) {
                 pageBytes += weightBytes(matching);
@@ -97,6 +107,22 @@ final class EventBuffer {
                             + ADVICE);
         }
         return new EventPage(page, throughIndex);
+    }
+
+    /** Bounds a scan, so that thousands of narrow subscriptions do not each scan a whole burst. */
+    private long lastPossibleMatch(String prefix) {
+        long last = 0;
+        int lookups = 0;
+        for (Map.Entry<String, Long> topic : lastIndexByTopic.tailMap(prefix).entrySet()) {
+            if (!topic.getKey().startsWith(prefix)) {
+                break;
+            }
+            if (++lookups > MAX_TOPIC_LOOKUPS) {
+                return Long.MAX_VALUE;
+            }
+            last = Math.max(last, topic.getValue());
+        }
+        return last;
     }
 
     private String missing(long afterIndex) {
