@@ -41,6 +41,7 @@ public final class Coordination implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Coordination.class);
     private static final long CLOSE_TIMEOUT_NANOS = 2_000_000_000;
 
+    private final GroupClient group;
     private final Connection connection;
     private final LeaseKeeper keeper;
     private final Permits permits;
@@ -50,6 +51,7 @@ public final class Coordination implements AutoCloseable {
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     private Coordination(Builder builder, GroupClient group, @Nullable RaftGroup replica) {
+        this.group = group;
         this.replica = replica;
         connection = new Connection(group, builder.clock, builder.workers);
         keeper = new LeaseKeeper(connection);
@@ -73,7 +75,7 @@ public final class Coordination implements AutoCloseable {
 
     /** Returns the underlying group. */
     public GroupClient group() {
-        return connection.group();
+        return group;
     }
 
     /**

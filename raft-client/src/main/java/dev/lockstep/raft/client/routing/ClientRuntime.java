@@ -34,7 +34,6 @@ import org.slf4j.LoggerFactory;
 /** Owns a client's threads and connections, and passes calls to its event loop. */
 public final class ClientRuntime {
     static final Logger LOG = LoggerFactory.getLogger("dev.lockstep.raft.client.RaftClient");
-    private static final long TICK_MILLIS = 20;
     private static final long DRAIN_MILLIS = 1000;
     private static final long DRAIN_POLL_NANOS = 2_000_000;
     private static final int MAX_REFERRALS = 16;
@@ -53,17 +52,19 @@ public final class ClientRuntime {
     private final Map<Address, Connection> connections = new HashMap<>();
     private final Set<RemoteSession> sessions = new HashSet<>();
     private final Set<Address> referrals = new LinkedHashSet<>();
+    private final Ticker ticker;
     private boolean stopped;
 
     public ClientRuntime(ClientSettings settings, @Nullable Executor executor) {
         this.settings = settings;
         loop = new NetworkLoop("lockstep-client", settings.tls());
         callbacks = new CallbackThread(loop, executor);
-        loop.every(TICK_MILLIS, this::tick);
+        ticker = new Ticker(loop::after, this::tick);
+        ticker.fitTimeout(settings.timeout().toMillis());
     }
 
     public GroupClient group(GroupId id) {
-        return new RemoteGroup(id, this);
+        return new RemoteGroup(id, this, false);
     }
 
     ClientSettings settings() {
@@ -74,12 +75,12 @@ public final class ClientRuntime {
         return loop;
     }
 
-    Set<RemoteSession> sessions() {
-        return sessions;
+    Ticker ticker() {
+        return ticker;
     }
 
-    <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {
-        return call(request, mapper, response -> {});
+    Set<RemoteSession> sessions() {
+        return sessions;
     }
 
     /**
@@ -87,17 +88,22 @@ public final class ClientRuntime {
      *
      * @param mapper converts a successful response, on the loop
      * @param observer receives the outcome before the future does
+     * @param direct whether the future completes on the loop instead of the callback thread
      */
     <T> CompletableFuture<T> call(
-            Request.ToGroup request, Function<Response, T> mapper, Consumer<Response> observer) {
-        CompletableFuture<T> future = callbacks.newFuture();
+            Request.ToGroup request,
+            Function<Response, T> mapper,
+            Consumer<Response> observer,
+            boolean direct) {
+        CompletableFuture<T> future = direct ? new CompletableFuture<>() : callbacks.newFuture();
+        Executor completer = direct ? Runnable::run : callbacks::submit;
         Call call =
                 new Call(
                         request,
                         response -> {
                             observer.accept(response);
                             Runnable completion = completion(future, response, mapper);
-                            callbacks.submit(
+                            completer.execute(
                                     () -> {
                                         pendingBytes.addAndGet(-Call.weightBytes(request));
                                         completion.run();
@@ -198,16 +204,16 @@ public final class ClientRuntime {
         return hosts;
     }
 
-    private void tick() {
+    private void tick(long elapsedMillis) {
         if (stopped) {
             return;
         }
-        List.copyOf(connections.values()).forEach(connection -> connection.tick(TICK_MILLIS));
+        List.copyOf(connections.values()).forEach(connection -> connection.tick(elapsedMillis));
         connections.values().removeIf(Connection::isClosed);
-        groups.values().forEach(group -> group.tick(TICK_MILLIS));
+        groups.values().forEach(group -> group.tick(elapsedMillis));
         long now = System.nanoTime();
         sessions.forEach(session -> session.keepAliveIfDue(now));
-        callbacks.tick(TICK_MILLIS);
+        callbacks.tick(elapsedMillis);
     }
 
     public void close() {

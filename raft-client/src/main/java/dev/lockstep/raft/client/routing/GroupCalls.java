@@ -181,6 +181,7 @@ final class GroupCalls implements Router.Listener {
             fail(call, cause);
         } else if (call.isPlainProposal()) {
             proposals.retry(call);
+            client.ticker().speedUp();
         } else {
             client.loop()
                     .after(

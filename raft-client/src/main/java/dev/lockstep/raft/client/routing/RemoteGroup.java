@@ -7,15 +7,18 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Turns the calls of a group's API into requests. */
-record RemoteGroup(GroupId id, ClientRuntime client) implements GroupClient {
+record RemoteGroup(GroupId id, ClientRuntime client, boolean isDirect)
+        implements GroupClient, DirectCompletion {
     /** A session's nonce is what keeps other clients out of it. */
     private static final SecureRandom NONCES = new SecureRandom();
 
@@ -29,31 +32,33 @@ record RemoteGroup(GroupId id, ClientRuntime client) implements GroupClient {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return client.call(proposal(command), RemoteGroup::answer);
+        return call(proposal(command), RemoteGroup::answer);
     }
 
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
-        return client.call(proposal(command), RemoteGroup::stamped);
+        return call(proposal(command), RemoteGroup::stamped);
     }
 
     @Override
     public CompletableFuture<Payload> read(Payload query, ReadLevel level) {
-        return client.call(query(query, level), RemoteGroup::answer);
+        return call(query(query, level), RemoteGroup::answer);
     }
 
     @Override
     public CompletableFuture<Stamped> readStamped(Payload query, ReadLevel level) {
-        return client.call(query(query, level), RemoteGroup::stamped);
+        return call(query(query, level), RemoteGroup::stamped);
     }
 
     @Override
     public CompletableFuture<RaftSession> openSession() {
-        return client.call(
+        return call(
                 new Request.OpenSession(id.name(), NONCES.nextLong()),
                 response -> {
-                    RemoteSession session =
-                            new RemoteSession(id.name(), (Response.Session) response, client);
+                    Response.Session opened = (Response.Session) response;
+                    client.ticker().fitTimeout(opened.timeoutMillis());
+                    client.ticker().speedUp();
+                    RemoteSession session = new RemoteSession(id.name(), opened, client, isDirect);
                     client.sessions().add(session);
                     return session;
                 });
@@ -62,7 +67,7 @@ record RemoteGroup(GroupId id, ClientRuntime client) implements GroupClient {
     @Override
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
         Objects.requireNonNull(command.session(), "session");
-        return client.call(new Request.ProposeOnce(id.name(), command), RemoteGroup::answer);
+        return call(new Request.ProposeOnce(id.name(), command), RemoteGroup::answer);
     }
 
     @Override
@@ -71,13 +76,22 @@ record RemoteGroup(GroupId id, ClientRuntime client) implements GroupClient {
             throw new IllegalArgumentException(
                     "afterIndex must be NOW or at least 0: " + afterIndex);
         }
-        return client.call(
+        return call(
                 new Request.NextEvents(
                         id.name(),
                         Objects.requireNonNull(topicPrefix, "topicPrefix"),
                         afterIndex,
                         false),
                 response -> ((Response.Events) response).page());
+    }
+
+    @Override
+    public GroupClient direct() {
+        return new RemoteGroup(id, client, true);
+    }
+
+    private <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {
+        return client.call(request, mapper, response -> {}, isDirect);
     }
 
     private Request.Propose proposal(Payload command) {

@@ -23,6 +23,7 @@ final class RemoteSession implements RaftSession {
     private final String group;
     private final Response.Session opened;
     private final ClientRuntime client;
+    private final boolean direct;
 
     // Guarded by this.
     private final TreeSet<Long> unanswered = new TreeSet<>();
@@ -31,10 +32,11 @@ final class RemoteSession implements RaftSession {
     private @Nullable NotDone rejection;
     private boolean ended;
 
-    RemoteSession(String group, Response.Session opened, ClientRuntime client) {
+    RemoteSession(String group, Response.Session opened, ClientRuntime client, boolean direct) {
         this.group = group;
         this.opened = opened;
         this.client = client;
+        this.direct = direct;
     }
 
     @Override
@@ -62,7 +64,8 @@ final class RemoteSession implements RaftSession {
                 new Request.ProposeOnce(
                         group, new SessionCommand(id(), sequence, lowestUnanswered(), command)),
                 RemoteGroup::answer,
-                response -> answered(sequence, response));
+                response -> answered(sequence, response),
+                direct);
     }
 
     private long lowestUnanswered() {

@@ -80,6 +80,7 @@ final class Router {
     /** Probes at the next tick, because a request has failed. */
     void suspect() {
         waitMillis = 0;
+        client.ticker().speedUp();
     }
 
     void tick(long elapsedMillis) {
@@ -94,6 +95,7 @@ final class Router {
             waitMillis = MAX_PROBE_MILLIS;
             probe(current.address());
         } else {
+            client.ticker().speedUp();
             waitMillis = intervalMillis + ThreadLocalRandom.current().nextLong(intervalMillis / 2);
             intervalMillis = Math.min(2 * intervalMillis, MAX_PROBE_MILLIS);
             Set<Address> candidates = candidates();

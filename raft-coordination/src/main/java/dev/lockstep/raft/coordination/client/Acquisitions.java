@@ -49,14 +49,14 @@ public final class Acquisitions {
         long timeoutNanos =
                 timeout == null ? Long.MAX_VALUE : TimeUnit.NANOSECONDS.convert(timeout);
         Acquisition acquisition = new Acquisition(request, timeoutNanos > 0);
-        connection.loop().execute(() -> begin(acquisition, timeoutNanos));
+        connection.dispatch(() -> begin(acquisition, timeoutNanos));
         return acquisition;
     }
 
     /** Releases or withdraws an acquisition, and returns {@link Acquisition#ended}. */
     public CompletableFuture<Void> release(Acquisition acquisition) {
         acquisition.released = true;
-        connection.loop().execute(() -> withdraw(acquisition));
+        connection.dispatch(() -> withdraw(acquisition));
         return acquisition.ended;
     }
 
@@ -106,7 +106,7 @@ public final class Acquisitions {
                                 task.run();
                             }
                         });
-        Connection.always(acquisition.granted, () -> connection.loop().execute(timer::cancel));
+        Connection.always(acquisition.granted, () -> connection.dispatch(timer::cancel));
     }
 
     private void obtainLease() {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
@@ -37,6 +38,7 @@ public final class Connection {
     private final Clock clock;
     private final @Nullable Workers workers;
     private final EventLoop loop;
+    private final Executor dispatcher;
     private final EventLoop callbacks;
     private final EventLoop losses;
     private final SessionChannel session;
@@ -45,11 +47,19 @@ public final class Connection {
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
     public Connection(GroupClient group, Clock clock, @Nullable Workers workers) {
-        this.group = group;
         this.clock = clock;
         this.workers = workers;
         Workers loops = workers != null ? workers : name -> new DaemonLoop(name, clock);
-        loop = loops.loop("coordination");
+        if (workers == null && group instanceof DirectCompletion remote) {
+            CombiningLoop combining = new CombiningLoop(new DaemonLoop("coordination", clock));
+            this.group = remote.direct();
+            loop = combining;
+            dispatcher = combining::dispatch;
+        } else {
+            this.group = group;
+            loop = loops.loop("coordination");
+            dispatcher = loop::execute;
+        }
         callbacks = loops.loop("coordination-callbacks");
         losses = loops.loop("coordination-losses");
         session = new SessionChannel(this);
@@ -65,6 +75,11 @@ public final class Connection {
 
     public EventLoop loop() {
         return loop;
+    }
+
+    /** Submits a non-blocking task to the loop, which may run it on the calling thread. */
+    void dispatch(Runnable task) {
+        dispatcher.execute(task);
     }
 
     /** Returns the serial executor for application code. */
@@ -102,7 +117,7 @@ public final class Connection {
     /** Starts an operation on the loop, unless the connection is closed. */
     <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        loop.execute(
+        dispatch(
                 () ->
                         when(
                                 closed
@@ -140,8 +155,8 @@ public final class Connection {
     <T> void on(CompletableFuture<T> future, Consumer<T> success, Consumer<Throwable> failure) {
         when(
                 future,
-                value -> loop.execute(() -> success.accept(value)),
-                cause -> loop.execute(() -> failure.accept(cause)));
+                value -> dispatch(() -> success.accept(value)),
+                cause -> dispatch(() -> failure.accept(cause)));
     }
 
     /** Handles a result on the thread that produces it. */
