@@ -30,7 +30,7 @@ public final class SessionCommandFormat {
     }
 
     /** Returns {@code null} if the payload is malformed. The command shares the payload's array. */
-    static @Nullable SessionCommand decode(Payload payload) {
+    public static @Nullable SessionCommand decode(Payload payload) {
         if (payload.size() < HEADER_BYTES) {
             return null;
         }

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.node;
 
-import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.Payload;
 import java.util.Objects;
 
 /**
@@ -19,17 +17,5 @@ public record Codecs<C, Q, R>(Codec<C> commands, Codec<Q> queries, Codec<R> resu
         Objects.requireNonNull(commands, "commands");
         Objects.requireNonNull(queries, "queries");
         Objects.requireNonNull(results, "results");
-    }
-
-    /**
-     * Decodes a response that was obtained from a {@link TypedStateMachine} with an untyped call.
-     *
-     * @throws NotDone if the state machine rejected the command because it could not decode it
-     */
-    public R decodeResponse(Payload response) {
-        if (TypedResponse.REJECTED.equals(response)) {
-            throw TypedResponse.rejection();
-        }
-        return results.decode(TypedResponse.unescape(response));
     }
 }

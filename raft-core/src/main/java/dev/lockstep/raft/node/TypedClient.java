@@ -62,7 +62,17 @@ public final class TypedClient<C, Q, R> {
 
     /** Opens a session like {@link GroupClient#openSession}. */
     public CompletableFuture<TypedSession<C, R>> openSession() {
-        return DecodedCalls.map(group.openSession(), session -> new TypedSession<>(this, session));
+        CompletableFuture<RaftSession> opened = group.openSession();
+        CompletableFuture<TypedSession<C, R>> typed =
+                DecodedCalls.map(opened, session -> new TypedSession<>(this, session));
+        var unused =
+                typed.whenComplete(
+                        (session, cause) -> {
+                            if (cause != null) { // if the caller gave up, the session has no owner
+                                var unusedClose = opened.thenAccept(RaftSession::close);
+                            }
+                        });
+        return typed;
     }
 
     /** Replicates a {@link SessionCommand} like {@link GroupClient#proposeOnce}. */
@@ -99,13 +109,10 @@ public final class TypedClient<C, Q, R> {
     }
 
     private R commandResult(Payload response) {
-        if (TypedResponse.REJECTED.equals(response)) {
-            throw TypedResponse.rejection();
-        }
-        return DecodedCalls.ofCommand(codecs.results(), TypedResponse.unescape(response));
+        return DecodedCalls.ofCommand(codecs.results(), response);
     }
 
     private R readResult(Payload response) {
-        return DecodedCalls.ofRead(codecs.results(), TypedResponse.unescape(response));
+        return DecodedCalls.ofRead(codecs.results(), response);
     }
 }

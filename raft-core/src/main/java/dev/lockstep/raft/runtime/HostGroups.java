@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.GroupOpener.Request;
+import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -161,6 +162,7 @@ public final class HostGroups {
                             assignment.host,
                             groupOptions,
                             assignment.apply,
+                            new ProposalValidator(machine),
                             callbacks,
                             new PendingBytes(pendingBytes, open::size),
                             random.nextLong() >>> 1,

@@ -19,14 +19,15 @@ import java.util.OptionalLong;
  * <h2>Threads</h2>
  *
  * <p>An instance belongs to one replica. Its methods are called by one thread at a time, and each
- * call happens-before the next, so they need no locking.
+ * call happens-before the next, so they need no locking. The exception is {@link
+ * #validateProposal}.
  *
  * <h2>Failures</h2>
  *
  * <p>An exception from {@link #apply} halts the replica, because skipping the command would make
  * replicas diverge. If the command itself is the cause, every replica halts, and halts again after
- * each restart until the code is fixed. <b>Reject invalid commands in the response, never by
- * throwing.</b>
+ * each restart until the code is fixed. <b>Reject invalid commands in the response or in {@link
+ * #validateProposal}, never by throwing from {@code apply}.</b>
  */
 public interface StateMachine {
     /**
@@ -48,6 +49,19 @@ public interface StateMachine {
     default Payload apply(Command command, EventSink events) {
         return apply(command);
     }
+
+    /**
+     * Checks a command before it enters the log. If this method throws, the proposal fails with
+     * {@code NotDone} ({@code REFUSED}). The default accepts every command. A wrapper around
+     * another state machine must forward this method.
+     *
+     * <p>The host that receives the proposal calls it, or the leader if that host is a witness.
+     * <b>It runs on any thread, concurrently with all other methods, so it must not use the
+     * state.</b> It must be fast and must not block.
+     *
+     * @param command the payload that {@link #apply} would receive
+     */
+    default void validateProposal(Payload command) {}
 
     /**
      * Returns a hash of the state for divergence detection, or an empty value (the default) if

@@ -48,6 +48,11 @@ class FlippableMachine implements StateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        machine.validateProposal(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

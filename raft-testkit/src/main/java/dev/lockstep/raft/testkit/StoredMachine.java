@@ -88,6 +88,11 @@ final class StoredMachine implements DurableStateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        machine.validateProposal(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

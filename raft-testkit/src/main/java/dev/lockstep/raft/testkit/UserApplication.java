@@ -152,7 +152,7 @@ final class UserApplication implements Application<UserApplication.Request, Payl
 
             @Override
             public @Nullable S step(S state, Request input, @Nullable Payload output) {
-                R result = output == null ? null : codecs.decodeResponse(output);
+                R result = output == null ? null : codecs.results().decode(output);
                 if (!input.read()) {
                     return model.apply(state, codecs.commands().decode(input.payload()), result);
                 }

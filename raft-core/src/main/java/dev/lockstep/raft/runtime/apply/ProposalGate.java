@@ -5,6 +5,7 @@ import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -43,6 +44,7 @@ public final class ProposalGate {
     private static final long NEVER = Long.MAX_VALUE;
 
     private final RaftCore core;
+    private final ProposalValidator validator;
     private final RaftOptions options;
     private final long timeoutNanos;
     private final ApplyLoad load;
@@ -66,6 +68,7 @@ public final class ProposalGate {
      */
     public ProposalGate(
             RaftCore core,
+            ProposalValidator validator,
             RaftOptions options,
             ApplyLoad load,
             Proposals local,
@@ -73,6 +76,7 @@ public final class ProposalGate {
             BiFunction<ReplicaId, Long, ReplyCompletion> replies,
             Consumer<@Nullable Overloaded> overloaded) {
         this.core = core;
+        this.validator = validator;
         this.options = options;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.load = load;
@@ -85,6 +89,12 @@ public final class ProposalGate {
 
     /** Holds or rejects a forwarded proposal, or returns false if the core should get it now. */
     public boolean intercept(ReplicaId from, ForwardProposal message, long nowNanos) {
+        // A witness has no state machine. Other senders have validated the command themselves.
+        NotDone invalid = from.isWitness() ? validator.refusal(message) : null;
+        if (invalid != null) {
+            replies.apply(from, message.id()).invalid(invalid);
+            return true;
+        }
         if (!leads()) {
             release(nowNanos);
             return false;

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.apply.ApplyQueue;
+import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -45,6 +46,7 @@ public final class GroupHandle implements PendingCall.Group {
     private final GroupTurn turn;
     private final RaftOptions options;
     private final ApplyQueue applyQueue;
+    private final ProposalValidator validator;
     private final Callbacks callbacks;
     private final GroupView view = new GroupView();
     private final GroupLogger log;
@@ -62,6 +64,7 @@ public final class GroupHandle implements PendingCall.Group {
             CoreLoop host,
             RaftOptions options,
             ApplyQueue applyQueue,
+            ProposalValidator validator,
             Callbacks callbacks,
             PendingBytes pendingBytes,
             long firstId,
@@ -72,6 +75,7 @@ public final class GroupHandle implements PendingCall.Group {
         this.turn = new GroupTurn(host, log);
         this.options = options;
         this.applyQueue = applyQueue;
+        this.validator = validator;
         this.callbacks = callbacks;
         this.pendingBytes = pendingBytes;
         this.admission =
@@ -157,6 +161,10 @@ public final class GroupHandle implements PendingCall.Group {
         return pendingBytes;
     }
 
+    ProposalValidator validator() {
+        return validator;
+    }
+
     AdmissionControl admission() {
         return admission;
     }
@@ -180,7 +188,7 @@ public final class GroupHandle implements PendingCall.Group {
     }
 
     private <T> CompletableFuture<T> propose(Payload command, ClientFuture.Mapper<T> mapper) {
-        NotDone refusal = tooLarge(command);
+        NotDone refusal = invalid(command);
         if (refusal == null) {
             refusal = refusalOfProposal(command);
         }
@@ -223,9 +231,9 @@ public final class GroupHandle implements PendingCall.Group {
     }
 
     void proposeOnce(SessionCommand command, Completion completion) {
-        NotDone tooLarge = tooLarge(command.command());
-        if (tooLarge != null) {
-            completion.notDone(tooLarge);
+        NotDone invalid = invalid(command.command());
+        if (invalid != null) {
+            completion.notDone(invalid);
         } else {
             proposeInSession(
                     EntryKind.SESSION_COMMAND, SessionCommandFormat.encode(command), completion);
@@ -409,6 +417,11 @@ public final class GroupHandle implements PendingCall.Group {
     /** Returns the deadline for a request made now. */
     long deadlineNanos() {
         return host.clock().nanoTime() + options.proposalTimeout().toNanos();
+    }
+
+    private @Nullable NotDone invalid(Payload command) {
+        NotDone tooLarge = tooLarge(command);
+        return tooLarge == null ? validator.refusal(command) : tooLarge;
     }
 
     private @Nullable NotDone tooLarge(Payload payload) {

@@ -169,6 +169,7 @@ public final class Replica implements SnapshotOwner {
         this.gate =
                 new ProposalGate(
                         core,
+                        handle.validator(),
                         options,
                         handle.applyQueue().load(),
                         proposals,

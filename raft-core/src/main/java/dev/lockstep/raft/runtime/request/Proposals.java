@@ -346,7 +346,14 @@ public final class Proposals {
             }
             case OVERLOADED -> rejectOrPostpone(proposal, overloaded(hintOf(reply)), nowNanos);
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
-            case NOT_DONE -> notDone(proposal, ReplyCompletion.causeOf(reply));
+            case NOT_DONE -> {
+                NotDone cause = ReplyCompletion.causeOf(reply);
+                if (reply.index() == ReplyCompletion.INVALID_CODE) {
+                    rejectOrPostpone(proposal, cause, nowNanos);
+                } else {
+                    notDone(proposal, cause);
+                }
+            }
             case UNKNOWN -> {
                 OutcomeUnknown cause = new OutcomeUnknown(reply.result().asString());
                 if (reply.index() > 0) {

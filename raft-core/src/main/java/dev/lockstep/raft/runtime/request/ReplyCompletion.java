@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 public final class ReplyCompletion implements Completion {
     private static final long OVERWRITTEN_CODE = 1;
     private static final long LEADER_GONE_CODE = 2;
+    static final long INVALID_CODE = 3;
 
     private final long id;
     private final Consumer<Reply> sender;
@@ -37,6 +38,12 @@ public final class ReplyCompletion implements Completion {
     /** Asks the requester to find the leader again and retry. Nothing was appended. */
     public void retryLater(String reason) {
         sender.accept(new Reply(id, Outcome.NOT_LEADER, 0, Payload.of(reason)));
+    }
+
+    /** Reports that the state machine refused the command, so a retry is pointless. */
+    public void invalid(NotDone cause) {
+        sender.accept(
+                new Reply(id, Outcome.NOT_DONE, INVALID_CODE, Payload.of(cause.getMessage())));
     }
 
     public void notLeader() {

@@ -81,6 +81,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        watched.validateProposal(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return watched.query(question);
     }

@@ -46,6 +46,11 @@ final class WatchedStateMachine implements StateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        machine.validateProposal(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

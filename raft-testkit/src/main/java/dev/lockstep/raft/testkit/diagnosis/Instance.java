@@ -56,6 +56,11 @@ final class Instance implements StateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        machine.validateProposal(command);
+    }
+
+    @Override
     public Payload query(Payload query) {
         return call(() -> "query() of " + Values.show(query), () -> machine.query(query));
     }

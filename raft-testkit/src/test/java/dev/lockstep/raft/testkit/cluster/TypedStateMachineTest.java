@@ -4,15 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.EventBatch;
-import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.Codec;
 import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.node.TypedSession;
 import dev.lockstep.raft.node.TypedStateMachine;
@@ -26,6 +28,7 @@ import dev.lockstep.raft.testkit.SimulationOf;
 import dev.lockstep.raft.testkit.check.TypedModel;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,7 +43,11 @@ class TypedStateMachineTest {
         long sum;
 
         Sum() {
-            super(CODECS);
+            this(CODECS);
+        }
+
+        Sum(Codecs<Long, String, String> codecs) {
+            super(codecs);
         }
 
         @Override
@@ -110,7 +117,7 @@ class TypedStateMachineTest {
             var wrongCommands = leader.typed(new Codecs<>(TEXT, TEXT, TEXT));
             assertThatThrownBy(wrongCommands.propose("x")::join)
                     .hasCauseInstanceOf(NotDone.class)
-                    .hasMessageContaining("could not decode");
+                    .hasMessageContaining("refused the command");
             var wrongResults = leader.typed(new Codecs<>(NUMBER, TEXT, NUMBER));
             assertThatThrownBy(wrongResults.propose(3L)::join)
                     .hasCauseInstanceOf(OutcomeUnknown.class);
@@ -122,32 +129,63 @@ class TypedStateMachineTest {
     }
 
     @Test
-    void onlyResultsThatResembleARejectionAreEscaped() {
-        String marker = "\0lockstep:undecodable\0";
-        Sum machine = new Sum();
-        assertThat(machine.apply(entry(Payload.EMPTY))).isEqualTo(Payload.of(marker));
-        assertThat(machine.apply(entry(Payload.of(4)))).isEqualTo(Payload.of("4"));
-        for (String result : List.of("", "\0lock", marker, marker + "x", marker + marker)) {
-            assertThat(CODECS.decodeResponse(machine.query(Payload.of(result)))).isEqualTo(result);
+    void garbageIsRefusedOnEveryKindOfReplica() {
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            List<String> nodes = cluster.nodes();
+            List<NodeId> voters = nodes.stream().map(NodeId::of).toList();
+            List<RaftGroup> replicas =
+                    List.of(
+                            cluster.host(nodes.get(0)).open("sum", voters, new Sum()),
+                            cluster.host(nodes.get(1)).open("sum", voters, new Sum()),
+                            cluster.host(nodes.get(2)).openWitness("sum", voters));
+            for (RaftGroup replica : replicas) {
+                RaftSession session = replica.openSession().join();
+                for (var call :
+                        List.of(replica.propose(Payload.EMPTY), session.propose(Payload.EMPTY))) {
+                    assertThatThrownBy(call::join)
+                            .cause()
+                            .isInstanceOfSatisfying(
+                                    NotDone.class,
+                                    cause ->
+                                            assertThat(cause.reason())
+                                                    .isEqualTo(NotDone.Reason.REFUSED));
+                }
+                replica.propose(Payload.of(1)).join();
+                session.propose(Payload.of(1)).join();
+            }
+            assertThat(replicas.get(0).typed(CODECS).read("?").join()).isEqualTo("6");
         }
     }
 
     @Test
-    void exceptionsFromSubclassesAreNotTurnedIntoRejections() {
-        Sum strict =
-                new Sum() {
-                    @Override
-                    protected String apply(Long amount, Command entry, EventSink events) {
-                        throw new IllegalStateException("broken");
-                    }
+    void outdatedReplicaHaltsInsteadOfSkippingAWrite() {
+        Codec<Long> intsOnly =
+                Codec.of(Payload::of, bytes -> (long) Math.toIntExact(bytes.asLong()));
+        try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
+            List<String> nodes = cluster.nodes();
+            List<NodeId> voters = nodes.stream().map(NodeId::of).toList();
+            RaftGroup current = cluster.host(nodes.get(0)).open("sum", voters, new Sum());
+            cluster.host(nodes.get(1)).open("sum", voters, new Sum());
+            RaftGroup outdated =
+                    cluster.host(nodes.get(2))
+                            .open("sum", voters, new Sum(new Codecs<>(intsOnly, TEXT, TEXT)));
+            assertThat(current.typed(CODECS).openSession().join().propose(5_000_000_000L).join())
+                    .isEqualTo("5000000000");
+            cluster.waitUntil("the replica halts", () -> outdated.status().fault() != null);
+            assertThatThrownBy(outdated.typed(CODECS).read("?")::join)
+                    .hasMessageContaining("cannot decode a committed command");
+        }
+    }
 
-                    @Override
-                    protected void onUndecodable(Command entry, Exception cause) {
-                        throw new IllegalStateException("outdated", cause);
-                    }
-                };
-        assertThatThrownBy(() -> strict.apply(entry(Payload.of(1)))).hasMessage("broken");
-        assertThatThrownBy(() -> strict.apply(entry(Payload.EMPTY))).hasMessage("outdated");
+    @Test
+    void sessionIsClosedIfItsCallerGivesUp() {
+        try (RaftCluster cluster = RaftCluster.simulated(1, 1)) {
+            cluster.options(RaftOptions.defaults().with().maxSessions(1).build());
+            var client = cluster.open("sum", Sum::new).onLeader().typed(CODECS);
+            client.openSession().cancel(false);
+            cluster.pass(Duration.ofSeconds(1));
+            assertThat(client.openSession().join().propose(1L).join()).isEqualTo("1");
+        }
     }
 
     @Test
@@ -161,9 +199,5 @@ class TypedStateMachineTest {
         simulation.like(CODECS, new SumModel(0L)).run(1);
         assertThatThrownBy(() -> simulation.like(CODECS, new SumModel(1L)).run(1))
                 .isInstanceOf(SimulationFailure.class);
-    }
-
-    private static Command entry(Payload payload) {
-        return new Command(new LogPosition(1, 1), 0, payload);
     }
 }
