@@ -21,7 +21,7 @@ final class RemoteAccess {
                         operation != Authorizer.Operation.PROPOSE
                                 || client.name().equals("CN=orders");
         return ClientServer.builder()
-                .listen("n1.example.com:7100")
+                .listen("n1.example.com:7200")
                 .tls(tls)
                 .authorizer(onlyOrdersWrites)
                 .start(host);
@@ -31,7 +31,7 @@ final class RemoteAccess {
         try (RaftClient client =
                 RaftClient.builder()
                         .cluster("shop")
-                        .seeds("n1.example.com:7100", "n2.example.com:7100")
+                        .seeds("n1.example.com:7200", "n2.example.com:7200")
                         .tls(TlsOptions.of(Path.of("orders.pem"), Path.of("peer-ca.crt")))
                         .build()) {
             GroupClient inventory = client.group("inventory");

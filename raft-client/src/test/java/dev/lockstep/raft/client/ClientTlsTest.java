@@ -82,7 +82,7 @@ class ClientTlsTest {
                         seeded(seed).tls(billing.withTrusted(clientCa)))) {
             assertThat(failure(cluster.remote(refused).propose(X)))
                     .isInstanceOf(NotDone.class)
-                    .hasMessageContaining("TLS handshake failed");
+                    .hasMessageContainingAll("TLS handshake failed", "not a peer port");
         }
 
         cluster.reserve("billing");

@@ -242,13 +242,13 @@ final class Connection extends FrameHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!ready && cause.getCause() instanceof SSLException tls) {
+            String reason = String.valueOf(tls.getMessage());
+            String detail = tls.getCause() == null ? null : tls.getCause().getMessage();
             refuse(
                     "the TLS handshake failed: "
-                            + tls.getMessage()
-                            + (tls.getCause() == null
-                                    ? ""
-                                    : " (" + tls.getCause().getMessage() + ")")
-                            + ". Check the certificates and trusted CAs of both ends");
+                            + reason
+                            + (detail == null || reason.contains(detail) ? "" : " (" + detail + ")")
+                            + ". Check the certificates and trusted CAs of both ends, and that this is a client port, not a peer port");
         } else {
             close(cause.toString());
         }

@@ -32,6 +32,7 @@ final class GroupCalls implements Router.Listener {
     private final String group;
     private final ClientRuntime client;
     private final Router router;
+    private final OutageWarning outage;
     private final ProposalOrder proposals = new ProposalOrder();
 
     /** The calls that have a deadline, oldest first. */
@@ -52,6 +53,7 @@ final class GroupCalls implements Router.Listener {
         this.group = group;
         this.client = client;
         router = new Router(group, client, this);
+        outage = new OutageWarning(group, router::diagnosis);
     }
 
     Set<Address> members() {
@@ -262,6 +264,10 @@ final class GroupCalls implements Router.Listener {
                 .toList()
                 .forEach(call -> fail(call, timeout(call)));
         router.tick(elapsedMillis);
+        outage.tick(
+                elapsedMillis,
+                router.target() != null,
+                !timed.isEmpty() || !awaitingEvents.isEmpty());
         abandonStranded(elapsedMillis);
         recallDiverted(elapsedMillis);
         sendWaiting();

@@ -119,17 +119,22 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
                         .addListener(
                                 written -> {
                                     unsentChanged(-bytes);
-                                    if (!written
-                                            .isSuccess()) { // a later task, so that write() never
-                                        // calls back into its caller
-                                        target.eventLoop()
-                                                .execute(
-                                                        () ->
-                                                                target.pipeline()
-                                                                        .fireExceptionCaught(
-                                                                                written.cause()));
+                                    if (!written.isSuccess()) {
+                                        reportLater(target, written.cause());
                                     }
                                 });
+    }
+
+    /** Uses a later task, so that a write never calls back into its caller. */
+    private void reportLater(Channel target, Throwable cause) {
+        Runnable report =
+                () -> {
+                    // A closed channel loses its handlers, and Netty warns of unhandled failures.
+                    if (channel != null) {
+                        target.pipeline().fireExceptionCaught(cause);
+                    }
+                };
+        target.eventLoop().execute(report);
     }
 
     /** Flushes and closes the connection. No frame is read or written afterwards. */

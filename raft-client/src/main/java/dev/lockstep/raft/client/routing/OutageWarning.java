@@ -1,0 +1,35 @@
+package dev.lockstep.raft.client.routing;
+
+import java.util.function.Supplier;
+
+/**
+ * Logs why no host serves a group. Subscriptions and locks wait without a deadline, so a wrong port
+ * or group name would otherwise look like a hang. Runs on the event loop.
+ */
+final class OutageWarning {
+    private static final long FIRST_MILLIS = 5000;
+    private static final long REPEAT_MILLIS = 60_000;
+
+    private final String group;
+    private final Supplier<String> diagnosis;
+    private long dueMillis = FIRST_MILLIS;
+
+    OutageWarning(String group, Supplier<String> diagnosis) {
+        this.group = group;
+        this.diagnosis = diagnosis;
+    }
+
+    /** A pause between calls does not restart the count, because callers retry after timeouts. */
+    void tick(long elapsedMillis, boolean hasHost, boolean hasCalls) {
+        if (hasHost) {
+            dueMillis = FIRST_MILLIS;
+        } else if (hasCalls) {
+            dueMillis -= elapsedMillis;
+            if (dueMillis <= 0) {
+                dueMillis = REPEAT_MILLIS;
+                ClientRuntime.LOG.warn(
+                        "Cannot reach group {}; retrying: {}", group, diagnosis.get());
+            }
+        }
+    }
+}
