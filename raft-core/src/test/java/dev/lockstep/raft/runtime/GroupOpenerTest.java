@@ -62,7 +62,7 @@ class GroupOpenerTest {
     private final SuppliedClock clock = new SuppliedClock(this::now);
     private final List<GroupHandle> closed = new ArrayList<>();
     private boolean failsToOpen;
-    private @Nullable Error thrownByListener;
+    private @Nullable Error thrownByEffect;
     private boolean throwsOnce;
     private final CoreLoop host =
             RecordingTransport.host(clock, new ArrayList<>(), RaftMetrics.NONE);
@@ -76,22 +76,22 @@ class GroupOpenerTest {
             new GroupCommitWriter(
                     store, loop, clock, 1, new Disk(), RaftMetrics.NONE, FlightRecorder::noSync);
     private final GroupOpener openings =
-            new GroupOpener(store, writer, loop, loop, loop, clock, new Throwing());
+            new GroupOpener(store, writer, loop, loop, loop, clock, new RaftListener() {});
 
-    private final class Throwing implements RaftListener {
-        @Override
-        public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {
-            Error thrown = thrownByListener;
-            if (thrown != null) {
-                thrownByListener = throwsOnce ? null : thrown;
-
-                throw thrown;
-            }
-        }
-    }
-
+    /** Listeners cannot make an effect fail, so the clock throws while a role change runs. */
     private long now() {
-
+        Error thrown = thrownByEffect;
+        if (thrown != null
+                && StackWalker.getInstance()
+                        .walk(
+                                frames ->
+                                        frames.anyMatch(
+                                                frame ->
+                                                        frame.getMethodName()
+                                                                .equals("roleChanged")))) {
+            thrownByEffect = throwsOnce ? null : thrown;
+            throw thrown;
+        }
         return nowNanos;
     }
 
@@ -240,7 +240,7 @@ class GroupOpenerTest {
             passTime();
         }
         assertThat(group.view().roleView().role()).isEqualTo(Role.LEADER);
-        thrownByListener = new AssertionError("thrown by a test");
+        thrownByEffect = new AssertionError("thrown by a test");
         CompletableFuture<Void> end = group.lifecycle().close();
         for (int i = 0; i < 10 && !end.isDone(); i++) {
             passTime();
@@ -258,12 +258,12 @@ class GroupOpenerTest {
         for (int i = 0; i < 10 && group.view().roleView().role() != Role.LEADER; i++) {
             passTime();
         }
-        thrownByListener = new AssertionError("thrown by a test");
+        thrownByEffect = new AssertionError("thrown by a test");
         throwsOnce = true;
         Replica replica = Objects.requireNonNull(host.replicas().get(group.group().key()));
         group.turn().post(() -> replica.step(new Event.Resign()));
         loop.runAll();
-        assertThat(thrownByListener).isNull();
+        assertThat(thrownByEffect).isNull();
 
         assertThat(group.view().roleView().role()).isEqualTo(Role.HALTED);
         assertThat(group.view().roleView().fault().code()).isEqualTo(Fault.Code.BUG);
