@@ -150,6 +150,47 @@ class RaftClientTest {
     }
 
     @Test
+    void subscriptionToAMissingGroupFails() throws Exception {
+        RaftClient client =
+                cluster.client(
+                        seeded(start(ClientServer.builder())).timeout(Duration.ofMillis(50)));
+        assertThat(failure(client.group("missing").nextEvents("", 0)))
+                .isInstanceOf(NotDone.class)
+                .hasMessageContaining("group missing is not open");
+    }
+
+    @Test
+    void clientRefusesPlaintextBeyondLoopback() throws Exception {
+        // The wildcard address is not a loopback address, yet leads only to this test's server.
+        String seed = "0.0.0.0:" + Address.parse(start(ClientServer.builder())).port();
+        assertThat(failure(cluster.remote(seeded(seed)).propose(X)))
+                .isInstanceOf(NotDone.class)
+                .hasMessageContaining("not a loopback address");
+    }
+
+    @Test
+    @Tag("slow")
+    void connectionsAreBoundedAndFreedOnClose() throws Exception {
+        cluster.start("n1");
+        long count = 0;
+        for (ClientServer.Builder server :
+                List.of(
+                        ClientServer.builder().maxConnections(1),
+                        ClientServer.builder().maxConnectionsPerClient(1))) {
+            String seed = cluster.serve("n1", server);
+            try (RaftClient first = seeded(seed).build();
+                    RaftClient second = seeded(seed).timeout(Duration.ofMillis(300)).build()) {
+                assertThat(first.group("g").propose(X).get().asLong()).isEqualTo(++count);
+                assertThat(failure(second.group("g").propose(X))).isInstanceOf(NotDone.class);
+            }
+            try (RaftClient third = seeded(seed).build()) {
+                assertThat(third.group("g").propose(X).get().asLong()).isEqualTo(++count);
+            }
+            cluster.servers.get("n1").close();
+        }
+    }
+
+    @Test
     void cancellationFreesASubscriptionAndCallbacksCannotDeadlock() throws Exception {
         GroupClient group =
                 cluster.remote(seeded(start(ClientServer.builder().maxSubscriptionsPerClient(1))));

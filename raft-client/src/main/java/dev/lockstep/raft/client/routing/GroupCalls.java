@@ -47,6 +47,7 @@ final class GroupCalls implements Router.Listener {
     private int inFlight;
     private long inFlightBytes;
     private long strandedMillis;
+    private long missingMillis;
     private long sinceRecallMillis;
 
     GroupCalls(String group, ClientRuntime client) {
@@ -270,7 +271,20 @@ final class GroupCalls implements Router.Listener {
                 !timed.isEmpty() || !awaitingEvents.isEmpty());
         abandonStranded(elapsedMillis);
         recallDiverted(elapsedMillis);
+        expireIfGroupIsMissing(elapsedMillis);
         sendWaiting();
+    }
+
+    /** Calls for events wait out any outage, but not a misspelled or removed group. */
+    private void expireIfGroupIsMissing(long elapsedMillis) {
+        missingMillis =
+                !awaitingEvents.isEmpty() && router.isGroupMissing()
+                        ? missingMillis + elapsedMillis
+                        : 0;
+        if (missingMillis > client.settings().timeout().toMillis()) {
+            missingMillis = 0;
+            List.copyOf(awaitingEvents).forEach(call -> fail(call, timeout(call)));
+        }
     }
 
     private NotDone timeout(Call call) {

@@ -63,6 +63,18 @@ final class Router {
         return view != null && view.hasLeader() && (best == null || view.term() >= best.term());
     }
 
+    /** Returns whether the hosts report that the group is not open, and no member may be down. */
+    boolean isGroupMissing() {
+        return target() == null
+                && problems.keySet().stream().anyMatch(this::lacksGroup)
+                && members.stream().allMatch(this::lacksGroup);
+    }
+
+    private boolean lacksGroup(Address host) {
+        return problems.get(host) instanceof NotDone notDone
+                && notDone.reason() == NotDone.Reason.CLOSED;
+    }
+
     /** Explains why requests get no response. */
     String diagnosis() {
         Connection current = target();
