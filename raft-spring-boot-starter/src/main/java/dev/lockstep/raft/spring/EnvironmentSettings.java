@@ -64,6 +64,14 @@ final class EnvironmentSettings {
                         .anyMatch(name -> spells(name, key));
     }
 
+    /** Returns the names, as they were written, of the settings that start with a key. */
+    List<String> startingWith(String key) {
+        return sources.stream()
+                .flatMap(source -> read(source).keySet().stream())
+                .filter(name -> fold(name).startsWith(fold("lockstep." + key)))
+                .toList();
+    }
+
     /** Adds every property source, so that it overrides what the loader already has. */
     ConfigLoader addTo(ConfigLoader loader) {
         for (EnumerablePropertySource<?> source : sources) {

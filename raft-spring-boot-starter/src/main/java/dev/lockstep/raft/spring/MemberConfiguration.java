@@ -32,8 +32,13 @@ final class MemberConfiguration {
     private final boolean join;
 
     MemberConfiguration(ConfigurableEnvironment environment) {
-        config = SingleNode.loadOrDefault(new EnvironmentSettings(environment));
+        EnvironmentSettings settings = new EnvironmentSettings(environment);
+        config = SingleNode.loadOrDefault(settings);
         join = joins(environment);
+        if (join && !settings.has("peers")) {
+            throw new IllegalArgumentException(
+                    "lockstep.join is true, but there is no cluster to join; set lockstep.peers");
+        }
     }
 
     static boolean joins(Environment environment) {

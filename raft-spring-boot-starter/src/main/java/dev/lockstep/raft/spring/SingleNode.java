@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +36,7 @@ final class SingleNode {
     static HostConfig loadOrDefault(EnvironmentSettings settings) {
         ConfigLoader loader = HostConfig.loader();
         if (!settings.has("peers")) {
+            rejectMisspelledAddresses(settings);
             loader.map(Map.of("cluster", "local", "storage.directory", "lockstep-data"));
             // The loader requires an address. NoNetwork does not use it.
             return settings.addTo(loader)
@@ -49,6 +51,22 @@ final class SingleNode {
                             + " is reserved for a host without peers; choose another name");
         }
         return config;
+    }
+
+    /**
+     * Unknown variables and system properties are ignored, but these show that a cluster was meant.
+     */
+    private static void rejectMisspelledAddresses(EnvironmentSettings settings) {
+        for (String key : List.of("peer", "seed", "client.seed")) {
+            List<String> names = settings.startingWith(key);
+            if (!names.isEmpty()) {
+                throw new IllegalArgumentException(
+                        "unknown setting "
+                                + names.get(0)
+                                + ": this instance would run alone, and its locks would not exclude"
+                                + " others. Set lockstep.peers or lockstep.client.seeds instead");
+            }
+        }
     }
 
     /** Starts the host, without a network if it is a single node. */

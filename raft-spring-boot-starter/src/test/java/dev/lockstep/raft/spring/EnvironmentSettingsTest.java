@@ -96,6 +96,31 @@ class EnvironmentSettingsTest {
     }
 
     @Test
+    void misspelledVariablesDoNotSelectTheSingleNode() {
+        for (String name :
+                new String[] {
+                    "LOCKSTEP_PEER", "LOCKSTEP_PEERS_N1", "LOCKSTEP_SEEDS", "LOCKSTEP_CLIENT_SEED"
+                }) {
+            environment
+                    .getPropertySources()
+                    .replace(
+                            "yaml",
+                            new SystemEnvironmentPropertySource(
+                                    "yaml", Map.of(name, "127.0.0.1:9")));
+            assertThatThrownBy(this::load).hasMessageContainingAll(name, "would run alone");
+        }
+    }
+
+    @Test
+    void joiningNeedsPeers() {
+        environment.getPropertySources().remove("yaml");
+        assertThat(load().node().value()).isEqualTo("single-node");
+        override("profile", "lockstep.join", "true");
+        assertThatThrownBy(() -> new MemberConfiguration(environment))
+                .hasMessageContaining("no cluster to join");
+    }
+
+    @Test
     void emptyPeersDoNotSelectTheSingleNode() {
         override("profile", "lockstep.peers", "${PEERS:}");
         assertThatThrownBy(this::load).hasMessageContaining("'lockstep.peers' (profile)");
