@@ -21,7 +21,12 @@ final class QueueLock implements FencedLock {
 
     record Holder(String name, Thread thread) {}
 
-    record Hold(Permit permit, int count) {}
+    /** A thread's hold. It is replaceable once an acquisition has reported its loss. */
+    record Hold(Permit permit, int count, boolean replaceable) {
+        Hold withCount(int newCount) {
+            return new Hold(permit, newCount, replaceable);
+        }
+    }
 
     QueueLock(String name, Permits permits, Map<Holder, Hold> holds) {
         this.name = name;
@@ -60,17 +65,21 @@ final class QueueLock implements FencedLock {
     }
 
     private boolean enter(Optional<Permit> granted) {
-        granted.ifPresent(permit -> holds.put(holder(), new Hold(permit, 1)));
+        granted.ifPresent(permit -> holds.put(holder(), new Hold(permit, 1, false)));
         return granted.isPresent();
     }
 
     private boolean reenter() {
         Hold hold = holds.get(holder());
-        if (hold == null) {
+        if (hold == null || hold.replaceable()) {
             return false;
         }
-        checkNotLost(hold);
-        holds.put(holder(), new Hold(hold.permit(), Math.incrementExact(hold.count())));
+        if (!hold.permit().isHeld()) {
+            // A pooled thread that unlocks only if isHeldByCurrentThread() must not fail forever.
+            holds.put(holder(), new Hold(hold.permit(), hold.count(), true));
+            throw lossOf(hold);
+        }
+        holds.put(holder(), hold.withCount(Math.incrementExact(hold.count())));
         return true;
     }
 
@@ -78,7 +87,7 @@ final class QueueLock implements FencedLock {
     public void unlock() {
         Hold hold = hold();
         if (hold.count() > 1) {
-            holds.put(holder(), new Hold(hold.permit(), hold.count() - 1));
+            holds.put(holder(), hold.withCount(hold.count() - 1));
             checkNotLost(hold);
         } else {
             holds.remove(holder());
@@ -151,12 +160,16 @@ final class QueueLock implements FencedLock {
 
     private void checkNotLost(Hold hold) {
         if (!hold.permit().isHeld()) {
-            throw new LockLostException(
-                    "lock "
-                            + name
-                            + " (token "
-                            + hold.permit().token()
-                            + ") was lost because its lease ended; another holder may have run, so check the work done under it");
+            throw lossOf(hold);
         }
+    }
+
+    private LockLostException lossOf(Hold hold) {
+        return new LockLostException(
+                "lock "
+                        + name
+                        + " (token "
+                        + hold.permit().token()
+                        + ") was lost because its lease ended; another holder may have run, so check the work done under it");
     }
 }

@@ -3,8 +3,11 @@ package dev.lockstep.raft.coordination.simulation;
 import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.LEASE_TTL;
 import static dev.lockstep.raft.coordination.simulation.CoordinationSimulation.MAX_DRIFT_PPM;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.coordination.LockLostException;
 import dev.lockstep.raft.coordination.Permit;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -15,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -152,6 +156,51 @@ class LeaseSimulationTest {
             assertThat(acquire(simulation.client()).token()).isGreaterThan(permit.token());
             assertThat(Duration.ofNanos(simulation.now() - restart))
                     .isBetween(DEFAULT_TTL, DEFAULT_TTL.multipliedBy(2));
+        }
+    }
+
+    @Test
+    void holderRebindsItsKeyWithoutAGapAfterALongOutage() {
+        try (var simulation = new CoordinationSimulation(1)) {
+            SimulatedClient holder = simulation.client();
+            var map = holder.coordination().map("members");
+            Lease first = holder.call(() -> holder.coordination().lease(DEFAULT_TTL));
+            long created = holder.call(() -> map.put("a", "up", first));
+            SimulatedFault.KILL_ALL.inject(simulation);
+            simulation.pass(DEFAULT_TTL.multipliedBy(3));
+            assertThat(first.lost()).isCompleted();
+            simulation.heal();
+            simulation.awaitLeader();
+            simulation.pass(DEFAULT_TTL.dividedBy(2));
+            holder.call(() -> map.put("a", "up", holder.coordination().lease(DEFAULT_TTL)));
+            simulation.pass(DEFAULT_TTL.multipliedBy(2));
+            assertThat(holder.call(() -> map.get("a")).orElseThrow().createRevision())
+                    .isEqualTo(created);
+        }
+    }
+
+    @Test
+    void threadThatNeverUnlocksALostLockCanAcquireItAgain() {
+        try (var simulation = new CoordinationSimulation(1)) {
+            SimulatedClient holder = simulation.client();
+            FencedLock lock = holder.coordination().lock("a");
+            boolean lockedAtEnd =
+                    holder.call(
+                            () -> {
+                                assertThat(lock.tryLock()).isTrue();
+                                long token = lock.token();
+                                holder.link.cut();
+                                holder.join(lock.lost());
+                                holder.link.heal();
+                                holder.sleep(LEASE_TTL.multipliedBy(2));
+                                assertThatThrownBy(lock::tryLock)
+                                        .isInstanceOf(LockLostException.class);
+                                assertThat(lock.tryLock()).isTrue();
+                                assertThat(lock.token()).isGreaterThan(token);
+                                lock.unlock();
+                                return lock.isLocked();
+                            });
+            assertThat(lockedAtEnd).isFalse();
         }
     }
 
