@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.lang.reflect.Proxy;
@@ -69,6 +70,15 @@ class CoordinationThreadsTest {
         assertThat(seen.get())
                 .isEqualTo(new LeaderElection.Leader("second", elected.get().token()));
         assertThat(second.isLeader()).isTrue();
+    }
+
+    @Test
+    void unknownCommandLeavesTheGroupRunning() {
+        member.atomicLong("n").set(1);
+        assertThatThrownBy(member.group().propose(Payload.of("x"))::join)
+                .hasCauseInstanceOf(NotDone.class)
+                .hasMessageContaining("unknown structure");
+        assertThat(member.atomicLong("n").incrementAndGet()).isEqualTo(2);
     }
 
     @Test

@@ -44,13 +44,14 @@ public final class CoordinationMachine implements PublishingStateMachine {
     }
 
     @Override
+    public void validateProposal(Payload command) {
+        Structure.Operation unused = decode(command);
+    }
+
+    /** Halts on a command that it cannot decode, because a newer replica may have applied it. */
+    @Override
     public Payload apply(Command command, EventSink events) {
-        Structure.Operation operation;
-        try {
-            operation = Wire.decode(command.payload(), in -> structure(in).decode(in));
-        } catch (IllegalArgumentException e) {
-            return Wire.rejected(String.valueOf(e.getMessage()));
-        }
+        Structure.Operation operation = decode(command.payload());
         buckets.evictFull(command.timestampMillis());
         return Wire.accepted(operation.apply(new CommandContext(command, events)));
     }
@@ -58,6 +59,18 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public Payload query(Payload query) {
         return Wire.decode(query, in -> structure(in).query(in));
+    }
+
+    private Structure.Operation decode(Payload command) {
+        try {
+            return Wire.decode(command, in -> structure(in).decode(in));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "cannot decode a coordination command ("
+                            + e.getMessage()
+                            + "); if a newer version sent it, upgrade this host",
+                    e);
+        }
     }
 
     private Structure structure(DataInputStream in) throws IOException {

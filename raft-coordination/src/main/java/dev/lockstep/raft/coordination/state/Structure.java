@@ -10,8 +10,9 @@ import java.io.IOException;
 /** One part of the coordination state machine, selected by the first byte of a command or query. */
 public interface Structure {
     /**
-     * Parses and validates a whole command without changing state. An {@link IOException}, an
-     * {@link IllegalArgumentException} or unread bytes reject the command.
+     * Parses and validates a whole command on any thread, without accessing state. An {@link
+     * IOException}, an {@link IllegalArgumentException} or unread bytes refuse a proposal, and halt
+     * a replica that finds the command in its log.
      */
     Operation decode(DataInputStream in) throws IOException;
 

@@ -100,17 +100,12 @@ public final class Wire {
         return Payload.wrap(bytes);
     }
 
-    static Payload rejected(String reason) {
-        return Payload.of("\1" + reason);
-    }
-
-    /** Returns the body of a command's response, or throws {@link NotDone} if it was rejected. */
+    /** Returns the body of a command's response. */
     public static Payload body(Payload response) {
         if (response.size() == 0 || response.byteAt(0) != 0) {
             throw new NotDone(
                     NotDone.Reason.REFUSED,
-                    "the group rejected the command; check that it is a coordination group of this version or later: "
-                            + response.from(Math.min(1, response.size())).asString());
+                    "the response is not from a coordination group; check the group's name");
         }
         return response.from(1);
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
@@ -74,7 +75,24 @@ class CoordinationMachineTest {
     }
 
     @Test
-    void malformedCommandsNeverThrow() {
+    void unknownCommandsAreRefusedAndNeverSkipped() {
+        for (int structure = 1; structure <= 6; structure++) {
+            Payload command =
+                    Wire.request(
+                            structure,
+                            99,
+                            out -> {
+                                out.writeUTF("name");
+                                out.writeLong(1);
+                            });
+            assertThatThrownBy(() -> machine.validateProposal(command))
+                    .hasMessageContaining("unknown");
+            assertThatThrownBy(() -> apply(command)).hasMessageContaining("upgrade this host");
+        }
+    }
+
+    @Test
+    void damagedCommandsAreRefusedOrApplyWithoutThrowing() {
         for (Payload valid :
                 List.of(
                         PermitTable.acquire(first, 1, LOCK, 1, true),
@@ -84,12 +102,23 @@ class CoordinationMachineTest {
                         LeaseTable.expire(1, List.of()))) {
             for (int at = 0; at < valid.size(); at++) {
                 byte[] bytes = valid.toByteArray();
-                assertThat(apply(Payload.wrap(bytes, 0, at)).byteAt(0)).isOne();
+                assertThat(isValid(Payload.wrap(bytes, 0, at))).isFalse();
                 for (int value : List.of(0, 127, 255)) {
                     bytes[at] = (byte) value;
-                    assertThat(apply(Payload.copyOf(bytes)).size()).isPositive();
+                    if (isValid(Payload.copyOf(bytes))) {
+                        assertThat(apply(Payload.copyOf(bytes)).size()).isPositive();
+                    }
                 }
             }
+        }
+    }
+
+    private boolean isValid(Payload command) {
+        try {
+            machine.validateProposal(command);
+            return true;
+        } catch (IllegalArgumentException refused) {
+            return false;
         }
     }
 

@@ -181,12 +181,17 @@ class DataTablesTest {
     private boolean isRejected(byte[] command) {
         Payload before = snapshot();
         topics.clear();
-        boolean rejected = apply(Payload.wrap(command)).byteAt(0) != 0;
-        if (rejected) {
+        try {
+            machine.validateProposal(Payload.wrap(command));
+        } catch (IllegalArgumentException refused) {
+            assertThatThrownBy(() -> apply(Payload.wrap(command))).hasMessage(refused.getMessage());
             assertThat(snapshot()).isEqualTo(before);
             assertThat(topics).isEmpty();
+            return true;
         }
-        return rejected;
+        assertThat(snapshot()).isEqualTo(before);
+        apply(Payload.wrap(command));
+        return false;
     }
 
     private Payload apply(Payload command) {
