@@ -32,8 +32,10 @@
         <module>raft-core</module>
         <module>raft-storage</module>
         <module>raft-storage-tools</module>
+        <module>raft-cli</module>
         <module>raft-transport-netty</module>
         <module>raft-client</module>
+        <module>raft-admin</module>
         <module>raft-config</module>
         <module>raft-metrics-micrometer</module>
         <module>raft-testkit</module>

@@ -40,12 +40,22 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-cli</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-transport-netty</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
                 <artifactId>raft-client</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
+                <artifactId>raft-admin</artifactId>
                 <version>${project.version}</version>
             </dependency>
             <dependency>

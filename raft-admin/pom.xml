@@ -1,0 +1,46 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>dev.lockstep</groupId>
+        <artifactId>lockstep-parent</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+    </parent>
+
+    <artifactId>raft-admin</artifactId>
+
+    <name>Lockstep Raft admin endpoint</name>
+    <description>A JSON API, health checks, metrics and a dashboard over HTTP.</description>
+
+    <properties>
+        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
+        <lockstep.forks>1</lockstep.forks>
+    </properties>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-transport-netty</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-codec-http</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>com.google.code.gson</groupId>
+            <artifactId>gson</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-storage</artifactId>
+            <scope>test</scope>
+        </dependency>
+    </dependencies>
+</project>
