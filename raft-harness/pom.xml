@@ -68,6 +68,11 @@
             <artifactId>example-kv</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-cli</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>
