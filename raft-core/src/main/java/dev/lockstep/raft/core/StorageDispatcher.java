@@ -128,6 +128,8 @@ final class StorageDispatcher {
             state.snapshotFetcher.onEnd(unusable.id());
         } else if (event instanceof SnapshotEvent.Damaged damaged) {
             state.snapshotFetcher.onCorrupt(damaged.id());
+        } else if (event instanceof SnapshotEvent.FullWanted) {
+            state.snapshotTaker.requestFull();
         } else if (event instanceof SnapshotEvent.Crowded) {
             state.snapshotTaker.requestWithoutTail();
         } else {

@@ -21,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /** Adapts the runtime's handle of an open group to the public API. */
 final class OpenGroup implements RaftGroup {
     private final GroupHandle handle;
-    private final NodeId node;
+    private final HostIdentity identity;
     private final FailStop failStop;
 
     OpenGroup(GroupHandle handle, HostIdentity identity) {
         this.handle = handle;
         this.failStop = handle.callbacks().failStop();
-        this.node = identity.node();
+        this.identity = identity;
     }
 
     @Override
@@ -76,7 +76,7 @@ final class OpenGroup implements RaftGroup {
         GroupView.RoleView part = view.roleView();
         ReplicaId leader = part.leader();
         return new GroupStatus(
-                node,
+                identity.node(),
                 part.role(),
                 part.term(),
                 leader == null ? null : leader.node(),
@@ -154,6 +154,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public CompletableFuture<Long> snapshot() {
         return failStop.call(() -> handle.operator().snapshot());
+    }
+
+    @Override
+    public CompletableFuture<Backup> backup() {
+        return failStop.call(() -> handle.operator().backup(identity, Backup::new));
     }
 
     @Override

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Every future completes or fails within {@code proposalTimeout}, with these exceptions. {@link
  * #awaitLeader}, {@link #awaitReady}, {@link #awaitVoter} and {@link #snapshot} have no timeout,
  * but fail when the replica closes or halts. {@link #stopped} waits until the replica has closed.
- * {@link #transferLeadership} takes up to two election timeouts.
+ * {@link #transferLeadership} takes up to two election timeouts. {@link #backup} has no timeout
+ * once it is writing its snapshot.
  *
  * <h2>Callbacks</h2>
  *
@@ -222,6 +223,26 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      *     here before this call
      */
     CompletableFuture<Long> snapshot();
+
+    /**
+     * Takes a backup while the group keeps serving. It holds the state and the client sessions,
+     * with every command that any host acknowledged before this call. Works on leaders, followers
+     * and learners.
+     *
+     * <p>The replica first catches up as for a linearizable read, within {@code proposalTimeout}.
+     * It then writes a full snapshot, without a timeout, unless it has one that is recent enough.
+     * Cancel the future if you stop waiting for it.
+     *
+     * @return a future that completes with the backup, which the caller must close. It fails with
+     *     {@link NotDone} on a witness, without a quorum, if the snapshot fails, or if the replica
+     *     closes or halts
+     */
+    default CompletableFuture<Backup> backup() {
+        return CompletableFuture.failedFuture(
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        getClass().getName() + " does not support backups"));
+    }
 
     /**
      * Starts closing this replica and returns immediately. Wait for {@link #stopped} before you

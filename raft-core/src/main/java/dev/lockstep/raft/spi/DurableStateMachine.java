@@ -9,7 +9,8 @@ import java.util.List;
  * A state machine that persists its own state, for example in an embedded database (§5.2 of the
  * Raft dissertation). On restart it resumes from its store, instead of restoring a snapshot and
  * replaying the log after it. Routine snapshots are cheap because they only refer to the store. A
- * full snapshot is written only for a replica that lags too far to catch up from the log.
+ * full snapshot is written only for a backup, or for a replica that lags too far to catch up from
+ * the log.
  *
  * <h2>Batches</h2>
  *
@@ -100,9 +101,9 @@ public interface DurableStateMachine extends StateMachine {
     /**
      * {@inheritDoc}
      *
-     * <p>For a durable state machine, this method is called only when a lagging replica needs the
-     * full state. The snapshot must include everything applied so far, all of which has been
-     * committed. Return quickly, for example with a multi-version read view of the database.
+     * <p>For a durable state machine, this method is called only when a backup or a lagging replica
+     * needs the full state. The snapshot must include everything applied so far, all of which has
+     * been committed. Return quickly, for example with a multi-version read view of the database.
      */
     @Override
     SnapshotSource snapshot();

@@ -60,7 +60,9 @@ public interface SnapshotStore {
 
     /**
      * Opens a published snapshot. The caller verifies it with {@link SnapshotReader} and closes the
-     * stream.
+     * stream. It should stay readable if the snapshot is deleted or replaced, or the store is
+     * closed, as an open file does, and must not block these. Otherwise a backup that is reading it
+     * fails.
      *
      * @throws java.io.FileNotFoundException if the snapshot does not exist
      */

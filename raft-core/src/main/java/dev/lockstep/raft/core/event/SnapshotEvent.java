@@ -8,6 +8,9 @@ public sealed interface SnapshotEvent {
     /** A snapshot of all entries dispatched so far is requested. */
     record Wanted() implements SnapshotEvent {}
 
+    /** A backup needs a snapshot that contains the state, even of a durable state machine. */
+    record FullWanted() implements SnapshotEvent {}
+
     /**
      * The host's log is near its size limit. Requests a snapshot and a compaction that retains no
      * tail.

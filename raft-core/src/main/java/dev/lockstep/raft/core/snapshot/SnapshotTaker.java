@@ -16,7 +16,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
  * Decides when to take a snapshot (chapter 5), and compacts the log once the snapshot is durable.
  *
  * <p>If the state machine persists its own state, snapshots are taken by reference: they contain no
- * state and cannot be fetched. A full snapshot is taken when a peer requests one.
+ * state and cannot be fetched. A full snapshot is taken when a peer or a backup needs one.
  */
 public final class SnapshotTaker {
     private final Environment env;
@@ -79,8 +79,8 @@ public final class SnapshotTaker {
         stateWanted |= snapshots.isNewestLost();
     }
 
-    /** Requests a snapshot that contains the state, for a peer to fetch. */
-    void requestFull() {
+    /** Requests a snapshot that contains the state, for a peer or a backup. */
+    public void requestFull() {
         stateWanted = true;
     }
 

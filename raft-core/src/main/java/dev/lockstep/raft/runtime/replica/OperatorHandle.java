@@ -8,13 +8,16 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,6 +123,18 @@ public final class OperatorHandle {
                     }
                     open.requests.snapshot(waiter);
                 });
+    }
+
+    /** Opens a backup that includes every command acknowledged so far. */
+    public <T> CompletableFuture<T> backup(HostIdentity host, Function<BackupStream, T> mapper) {
+        long untilNanos = group.deadlineNanos();
+        PendingCall<T> call = PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY_COMPLETION);
+        call.needsQuorum();
+        return submit(
+                call,
+                true,
+                (open, waiter) ->
+                        new BackupCall<>(group, host, mapper, waiter).start(open, untilNanos));
     }
 
     /** Changes the membership, forwarding the request to the leader if necessary. */

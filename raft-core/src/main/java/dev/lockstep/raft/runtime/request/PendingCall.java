@@ -81,6 +81,9 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
     /** Set before the future is returned to the caller. */
     private boolean needsQuorum;
 
+    /** Set before the call starts. */
+    private boolean bypassesExecutor;
+
     /** Overrides the route: a proposal that has timed out may still advance in the log. */
     private volatile boolean queuedOnCompletionLoop;
 
@@ -167,6 +170,11 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         needsQuorum = true;
     }
 
+    /** Marks an internal step of another call, whose client may be blocking that executor. */
+    public void bypassCallbackExecutor() {
+        bypassesExecutor = true;
+    }
+
     /** Delivers the result from any thread. The completion must be idempotent. */
     public void deliver(Runnable completion) {
         queuedOnCompletionLoop = true;
@@ -175,6 +183,10 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
 
     /** Delivers the result from the apply thread or the completion loop. */
     void deliverFromLoop(Runnable completion) {
+        if (bypassesExecutor) {
+            completion.run();
+            return;
+        }
         if (delivery == null) {
             DELIVERY.setRelease(this, completion);
         }

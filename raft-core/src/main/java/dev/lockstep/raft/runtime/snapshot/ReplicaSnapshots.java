@@ -41,6 +41,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final Executor writeLoop;
     private final ChunkTransfer chunks;
     private final ChunkReader reader;
+    private final BackupSnapshots backups;
     private final RaftListener listener;
     private final SnapshotWaiters waiters = new SnapshotWaiters();
     private long newest;
@@ -70,6 +71,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.chunks = new ChunkTransfer(group, replica, log, store, receiving);
         this.reader =
                 new ChunkReader(group, replica, store, readLoop::execute, receiving, this::lost);
+        this.backups =
+                new BackupSnapshots(group, replica, store, writeLoop, () -> lostIndex, this::lost);
         this.listener = listener;
     }
 
@@ -135,6 +138,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         }
     }
 
+    /** Opens a full snapshot for a backup, taking one if necessary. */
+    public void backup(BackupRequest<?> request) {
+        backups.add(request);
+    }
+
     private void serveWaiters() {
         if (newest != lostIndex) {
             waiters.reached(newest);
@@ -163,6 +171,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         chunks.close();
         reader.close();
         waiters.failAll(cause);
+        backups.failAll(cause);
     }
 
     // ---- taking ----
@@ -243,6 +252,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             lostIndex = -1;
         }
         serveWaiters(); // some may have been added while this snapshot was being taken
+        backups.retry();
     }
 
     private void failed(SnapshotMeta meta, Throwable cause) {
@@ -273,6 +283,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                 + Throwables.text(cause));
         end.initCause(cause);
         waiters.failAll(end);
+        backups.failAll(end);
         listener.snapshotFailed(group, meta.position(), cause);
     }
 

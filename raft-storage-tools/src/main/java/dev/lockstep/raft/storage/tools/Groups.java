@@ -102,7 +102,7 @@ final class Groups {
                             + replica.id()
                             + " has its own durable store, which only that replica can use, and"
                             + " the log after the snapshot is not enough to rebuild it. Nothing"
-                            + " was changed. Back up that store with the application's tools, "
+                            + " was changed. Run 'lockstep backup' against a running host, "
                             + "or select other groups with --group.");
         }
     }

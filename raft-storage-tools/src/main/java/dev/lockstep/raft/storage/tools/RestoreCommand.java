@@ -5,6 +5,8 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.backup.BackupHeader;
+import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.storage.tools;
+package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -7,7 +7,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.spi.SnapshotReader;
-import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.FilterInputStream;
@@ -18,34 +17,39 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.zip.CRC32C;
+import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a backup after validating all of it, including the snapshot and every entry. */
-final class BackupReader implements ReplicaData {
-    private static final int BUFFER_BYTES = 1 << 18;
-
+/**
+ * Reads a plain or compressed backup after validating all of it, including the snapshot and every
+ * entry.
+ */
+public final class BackupReader implements ReplicaData {
     private final Path file;
     private final BackupHeader header;
     private final long headerBytes;
+    private final long bytes;
     private @Nullable SnapshotMeta snapshot;
     private LogPosition last = LogPosition.ZERO;
 
-    private BackupReader(Path file, BackupHeader header, long headerBytes) {
+    private BackupReader(Path file, BackupHeader header, long headerBytes, long bytes) {
         this.file = file;
         this.header = header;
         this.headerBytes = headerBytes;
+        this.bytes = bytes;
     }
 
     /**
      * Opens and validates a backup.
      *
-     * @throws RefusedException if the file is not a valid backup
+     * @throws IOException if the file is not a valid backup
      */
-    static BackupReader open(Path file) throws IOException {
-        verifyChecksum(file);
+    public static BackupReader open(Path file) throws IOException {
+        long bytes = verifyChecksum(file);
         try (CountingStream counted = new CountingStream(file)) {
             DataInputStream in = new DataInputStream(counted);
-            BackupReader reader = new BackupReader(file, BackupHeader.readFrom(in), counted.read);
+            BackupReader reader =
+                    new BackupReader(file, BackupHeader.readFrom(in), counted.read, bytes);
             reader.check();
             return reader;
         } catch (EOFException | IllegalArgumentException e) {
@@ -53,7 +57,12 @@ final class BackupReader implements ReplicaData {
         }
     }
 
-    BackupHeader header() {
+    /** Returns the uncompressed size. */
+    public long bytes() {
+        return bytes;
+    }
+
+    public BackupHeader header() {
         return header;
     }
 
@@ -64,17 +73,19 @@ final class BackupReader implements ReplicaData {
 
     @Override
     public InputStream openSnapshot() throws IOException {
-        InputStream in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES);
-        in.skipNBytes(headerBytes);
+        InputStream in = openAt(file, headerBytes);
         return new BoundedStream(in, header.snapshotBytes());
     }
 
     @Override
     public void entries(EntryConsumer consumer) throws IOException {
+        if (header.entries() == 0) {
+            return; // skipping the snapshot would read all of it
+        }
         try (CountingStream counted = new CountingStream(file)) {
             counted.skipNBytes(headerBytes + header.snapshotBytes());
             DataInputStream in = new DataInputStream(counted);
-            long end = Files.size(file) - BackupHeader.TRAILER_BYTES;
+            long end = bytes - BackupHeader.TRAILER_BYTES;
             for (long i = 0; i < header.entries(); i++) {
                 int code = in.readByte();
                 long term = in.readLong();
@@ -108,6 +119,9 @@ final class BackupReader implements ReplicaData {
                             file,
                             "its snapshot at " + id.position() + " does not match the header");
                 }
+                if (reader.meta().byReference()) {
+                    throw damaged(file, "its snapshot holds no state");
+                }
                 snapshot = reader.meta();
             }
         }
@@ -127,37 +141,50 @@ final class BackupReader implements ReplicaData {
         }
     }
 
-    private static void verifyChecksum(Path file) throws IOException {
+    /** Returns the uncompressed size, which a compressed file reveals only at its end. */
+    private static long verifyChecksum(Path file) throws IOException {
+        int held = BackupHeader.TRAILER_BYTES;
+        byte[] part = new byte[1 << 16];
+        ByteBuffer fields = ByteBuffer.wrap(part);
         CRC32C crc = new CRC32C();
-        long size = Files.size(file);
-        try (DataInputStream in =
-                new DataInputStream(
-                        new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES))) {
-            if (size < Long.BYTES + BackupHeader.TRAILER_BYTES) {
+        try (InputStream in = openAt(file, 0)) {
+            long size = in.readNBytes(part, 0, held);
+            if (size < held) {
                 throw damaged(file, "it has only " + size + " bytes");
             }
-            byte[] part = new byte[1 << 16];
-            boolean first = true;
-            for (long left = size - Integer.BYTES; left > 0; ) {
-                int count = in.readNBytes(part, 0, (int) Math.min(part.length, left));
-                if (count == 0) {
-                    throw damaged(file, "it was truncated while being read");
-                }
-                if (first && ByteBuffer.wrap(part).getLong() != BackupHeader.MAGIC) {
-                    throw damaged(file, "it does not start with the backup signature");
-                }
-                first = false;
+            if (fields.getLong(0) != BackupHeader.MAGIC) {
+                throw damaged(file, "it does not start with the backup signature");
+            }
+            int count;
+            while ((count = in.readNBytes(part, held, part.length - held)) > 0) {
                 crc.update(part, 0, count);
-                left -= count;
+                System.arraycopy(part, count, part, 0, held); // these may be the trailer
+                size += count;
             }
-            if (in.readInt() != (int) crc.getValue()) {
-                throw damaged(file, "checksum mismatch");
+            crc.update(part, 0, Long.BYTES);
+            if (fields.getLong(0) != size || fields.getInt(Long.BYTES) != (int) crc.getValue()) {
+                throw damaged(file, "checksum mismatch; it is truncated or corrupt");
             }
+            return size;
+        } catch (EOFException | ZipException e) {
+            throw damaged(file, "its compressed data is truncated or corrupt (" + e + ")");
         }
     }
 
-    private static RefusedException damaged(Path file, String what) {
-        return new RefusedException(
+    private static InputStream openAt(Path file, long offset) throws IOException {
+        InputStream in = Files.newInputStream(file);
+        try {
+            in = Gzip.decode(in);
+            in.skipNBytes(offset);
+            return in;
+        } catch (IOException e) {
+            in.close();
+            throw e;
+        }
+    }
+
+    private static IOException damaged(Path file, String what) {
+        return new IOException(
                 file
                         + " is not a valid backup: "
                         + what
@@ -171,7 +198,7 @@ final class BackupReader implements ReplicaData {
         long read;
 
         CountingStream(Path file) throws IOException {
-            in = new BufferedInputStream(Files.newInputStream(file), BUFFER_BYTES);
+            in = openAt(file, 0);
         }
 
         @Override

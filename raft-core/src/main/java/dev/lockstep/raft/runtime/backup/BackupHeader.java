@@ -1,4 +1,4 @@
-package dev.lockstep.raft.storage.tools;
+package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
@@ -43,7 +43,7 @@ import java.util.UUID;
  * @param snapshotBytes the snapshot size, or 0 if there is no snapshot
  * @param entries the number of entries
  */
-record BackupHeader(
+public record BackupHeader(
         long createdMillis,
         ClusterId cluster,
         NodeId node,
@@ -86,7 +86,7 @@ record BackupHeader(
         long unusedMagic = in.readLong();
         int version = in.readInt();
         if (version != VERSION) {
-            throw new RefusedException(
+            throw new IOException(
                     "unsupported backup format version "
                             + version
                             + "; this version of Lockstep reads version "
@@ -108,7 +108,7 @@ record BackupHeader(
     private static Membership membership(DataInputStream in) throws IOException {
         int size = in.readInt();
         if (size < 0 || size > MAX_MEMBERSHIP_BYTES) {
-            throw new RefusedException("the backup is malformed: invalid membership size " + size);
+            throw new IOException("the backup is malformed: invalid membership size " + size);
         }
         return MembershipFormat.decode(Payload.wrap(in.readNBytes(size)));
     }

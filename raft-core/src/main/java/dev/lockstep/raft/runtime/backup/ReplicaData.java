@@ -1,4 +1,4 @@
-package dev.lockstep.raft.storage.tools;
+package dev.lockstep.raft.runtime.backup;
 
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.GroupId;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A replica's data: its latest snapshot, if any, and the entries after it. */
-interface ReplicaData {
+public interface ReplicaData {
     /**
      * Returns the snapshot's metadata, or null if there is no snapshot and the entries start at
      * index 1.
@@ -76,6 +76,6 @@ interface ReplicaData {
                 return id;
             }
         }
-        throw new RefusedException("the snapshot of group '" + group + "' is missing");
+        throw new IOException("the snapshot of group '" + group + "' is missing");
     }
 }

@@ -1,0 +1,83 @@
+package dev.lockstep.raft.runtime.backup;
+
+import dev.lockstep.raft.spi.Directories;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.UUID;
+
+/** Creates a backup file: writes it under a temporary name, syncs, verifies and then names it. */
+public final class BackupFile {
+    private BackupFile() {}
+
+    /** Writes the file's bytes. */
+    @FunctionalInterface
+    public interface Content {
+        void writeTo(OutputStream out) throws IOException;
+    }
+
+    /** A verified backup's header and uncompressed size. */
+    public record Saved(BackupHeader header, long bytes) {}
+
+    /** Creates the file. Never replaces one, even if it appears in the meantime. */
+    public static Saved create(Path file, Content content) throws IOException {
+        if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw exists(file);
+        }
+        Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
+        if (!Files.isDirectory(directory)) {
+            throw new IOException(
+                    directory + " is not a directory. Nothing was written. Create it first.");
+        }
+        // Unique, so that concurrent backups cannot name each other's partial files.
+        String unique = UUID.randomUUID().toString().substring(0, 8);
+        Path temporary = file.resolveSibling(file.getFileName() + "." + unique + ".unfinished");
+        FileChannel channel =
+                FileChannel.open(
+                        temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+        BackupReader verified;
+        try {
+            try (channel) {
+                OutputStream out =
+                        new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 18);
+                content.writeTo(out);
+                out.flush();
+                channel.force(true);
+            }
+            verified = BackupReader.open(temporary);
+            publish(temporary, file);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+        Directories.sync(directory);
+        return new Saved(verified.header(), verified.bytes());
+    }
+
+    /** Uses a hard link, which unlike a rename fails atomically if the name is taken. */
+    private static void publish(Path temporary, Path file) throws IOException {
+        try {
+            Files.createLink(file, temporary);
+        } catch (UnsupportedOperationException | FileSystemException e) {
+            if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+                throw exists(file);
+            }
+            Files.move(temporary, file); // the file system has no hard links
+        }
+    }
+
+    private static FileAlreadyExistsException exists(Path file) {
+        return new FileAlreadyExistsException(
+                file.toString(),
+                null,
+                "the file already exists. Nothing was written. Choose a new file name.");
+    }
+}

@@ -1,0 +1,76 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.backup.BackupStream;
+import dev.lockstep.raft.runtime.request.ClientFuture;
+import dev.lockstep.raft.runtime.request.DerivedCall;
+import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.snapshot.BackupRequest;
+import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.ReadLevel;
+import java.util.UUID;
+import java.util.function.Function;
+
+/** Starts an online backup: a linearizable read barrier, then a request for a full snapshot. */
+record BackupCall<T>(
+        GroupHandle group, HostIdentity host, Function<BackupStream, T> mapper, Waiter<T> waiter) {
+    /** Called on the core loop. The deadline applies to the barrier only. */
+    void start(Replica replica, long deadlineNanos) {
+        if (replica.core.self().isWitness()) {
+            waiter.fail(
+                    new NotDone(
+                            NotDone.Reason.WITNESS,
+                            host.node()
+                                    + " is a witness of group "
+                                    + group.group()
+                                    + " and has no state; take the backup on another host"));
+            return;
+        }
+        PendingCall<Long> call = PendingCall.readOnly(group, PendingCall.Route.CORE_APPLY);
+        call.bypassCallbackExecutor();
+        DerivedCall.whenComplete(
+                call.future(),
+                waiter.future(),
+                (index, cause) -> {
+                    if (cause == null) {
+                        group.lifecycle()
+                                .submit(false, open -> snapshot(open, index), waiter::fail);
+                    } else {
+                        waiter.fail((RaftException) cause);
+                    }
+                });
+        PendingRead barrier =
+                new PendingRead(
+                        null,
+                        group.clock().nanoTime(),
+                        deadlineNanos,
+                        new ClientFuture<>(call, (index, answer) -> index),
+                        group.pendingBytes());
+        group.admission().accept(barrier.weightBytes());
+        replica.requests.read(barrier, ReadLevel.LINEARIZABLE);
+    }
+
+    private void snapshot(Replica replica, long index) {
+        Fault fault = replica.core.fault();
+        if (fault != null) {
+            waiter.fail(Replica.halted(fault));
+            return;
+        }
+        Founding founding = replica.core.foundingState().founding();
+        UUID origin = founding == null ? new UUID(0, 0) : founding.uuid(); // only for the audit
+        replica.snapshots.backup(
+                new BackupRequest<>(
+                        index,
+                        host,
+                        origin,
+                        replica.core.term(),
+                        group.clock().wallMillis(),
+                        mapper,
+                        waiter));
+    }
+}
