@@ -81,6 +81,7 @@
         <jedis.version>7.1.0</jedis.version>
         <junit.version>6.1.3</junit.version>
         <lettuce.version>7.1.0.RELEASE</lettuce.version>
+        <fabric8.version>7.3.1</fabric8.version>
         <snakeyaml.version>2.5</snakeyaml.version>
 
         <!-- Tools. Later ones of Error Prone and google-java-format need JDK 21 to run. -->
