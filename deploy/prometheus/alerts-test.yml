@@ -1,0 +1,239 @@
+# For "promtool test rules". The series of n1 must raise no alert.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'up{instance="n1", job="lockstep"}', values: 1x20}
+      - {series: 'up{instance="n2", job="lockstep"}', values: 1x9 0x10}
+    alert_rule_test:
+      - alertname: LockstepNodeDown
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n2, job: lockstep}
+            exp_annotations:
+              summary: Prometheus cannot scrape n2
+              description: Run lockstep status, then restart or replace the node.
+
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="lockstep", instance="n2"}', values: 1x9 0x10}
+    alert_rule_test:
+      - {alertname: LockstepNoNodes, eval_time: 9m}
+      - alertname: LockstepNoNodes
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Prometheus can scrape no node of the job lockstep
+              description: Check the nodes and the scrape configuration.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_group_leads{node="n1", group="other"}', values: 1x20}
+      - {series: 'lockstep_group_leads{node="n2", group="other"}', values: 0x20}
+      - {series: 'lockstep_group_leads{node="n2", group="kv"}', values: 1x9 0x10}
+    alert_rule_test:
+      - alertname: LockstepNoLeader
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, group: kv}
+            exp_annotations:
+              summary: Group kv has no leader
+              description: Run lockstep status, and start a majority of the voters.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_ready{node="n1"}', values: 1x14 0x5}
+      - {series: 'lockstep_ready{node="n2"}', values: 1x9 0x10}
+    alert_rule_test:
+      - alertname: LockstepNotReady
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: n2 is not ready
+              description: The node's /ready lists the reasons.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_live{node="n1"}', values: 1x20}
+      - {series: 'lockstep_live{node="n2"}', values: 1x9 0x10}
+    alert_rule_test:
+      - alertname: LockstepNotLive
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: n2}
+            exp_annotations:
+              summary: n2 is blocked or has stopped
+              description: Keep its log and restart the process.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_groups_stopped{node="n1"}', values: 0x20}
+      - {series: 'lockstep_groups_stopped{node="n2"}', values: 0x9 1x10}
+    alert_rule_test:
+      - alertname: LockstepReplicaStopped
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: n2}
+            exp_annotations:
+              summary: A replica on n2 has stopped
+              description: Run lockstep status for the fault and its remedy.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_disk_writable{node="n1"}', values: 1x20}
+      - {series: 'lockstep_disk_writable{node="n2"}', values: 1x9 0x10}
+    alert_rule_test:
+      - alertname: LockstepDiskNotWritable
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: critical, node: n2}
+            exp_annotations:
+              summary: The disk of n2 is full or has failed
+              description: Free space or repair the disk. Do not restart a node whose disk is full.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_log_write_seconds_sum{node="n1"}', values: 0+1x20}
+      - {series: 'lockstep_log_write_seconds_count{node="n1"}', values: 0+100x20}
+      - {series: 'lockstep_log_write_seconds_sum{node="n2"}', values: 0+30x20}
+      - {series: 'lockstep_log_write_seconds_count{node="n2"}', values: 0+100x20}
+    alert_rule_test:
+      - alertname: LockstepDiskSlow
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: Log syncs on n2 average more than 100 ms
+              description: Run lockstep drain for the node, and check its disk.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_log_unsynced_seconds{node="n1"}', values: 0.01x20}
+      - {series: 'lockstep_log_unsynced_seconds{node="n2"}', values: 0x9 5+60x10}
+    alert_rule_test:
+      - alertname: LockstepDiskStalled
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: Writes on n2 wait more than 1 s for the disk
+              description: Run lockstep drain for the node, and check its disk.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_group_lag{node="n1", group="kv"}', values: 50x20}
+      - {series: 'lockstep_group_lag{node="n2", group="kv"}', values: 0+2000x20}
+    alert_rule_test:
+      - alertname: LockstepFollowerLagging
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, group: kv}
+            exp_annotations:
+              summary: A follower of group kv is more than 10,000 entries behind
+              description: Run lockstep status to find it, and check its disk and network.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_leaderships_total{node="n1", group="kv", here="false"}', values: 1x9 4x10}
+      - {series: 'lockstep_leaderships_total{node="n2", group="kv", here="false"}', values: 0+1x20}
+    alert_rule_test:
+      - alertname: LockstepFrequentElections
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, group: kv}
+            exp_annotations:
+              summary: n2 keeps seeing new leaders of group kv
+              description: Look for packet loss, slow syncs and garbage collection pauses.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_proposals_refused_total{node="n1", reason="OVERLOADED"}', values: 7x20}
+      - {series: 'lockstep_proposals_refused_total{node="n2", reason="OVERLOADED"}', values: 0+60x20}
+    alert_rule_test:
+      - alertname: LockstepOverloaded
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, reason: OVERLOADED}
+            exp_annotations:
+              summary: n2 keeps refusing proposals
+              description: Reduce the load, or find the slow stage in the latency metrics.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_snapshots_total{node="n1", event="failed"}', values: 0x20}
+      - {series: 'lockstep_snapshots_total{node="n2", event="failed"}', values: 0x9 1x10}
+    alert_rule_test:
+      - alertname: LockstepSnapshotFailed
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, event: failed}
+            exp_annotations:
+              summary: A snapshot failed on n2
+              description: The log grows until one succeeds. Check free space and the node's errors.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_clock_offset_seconds{node="n1"}', values: 0.1x20}
+      - {series: 'lockstep_clock_offset_seconds{node="n2"}', values: 0x9 60x10}
+    alert_rule_test:
+      - alertname: LockstepClockOffset
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: The clock of n2 is more than 5 s from log time
+              description: Check time synchronization on this node and the leader.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_certificate_left_seconds{instance="n1"}', values: 2592000x20}
+      - {series: 'lockstep_certificate_left_seconds{instance="n2"}', values: 605400-60x20}
+    alert_rule_test:
+      - alertname: LockstepCertificateExpiring
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: n2}
+            exp_annotations:
+              summary: The certificate of n2 expires within a week
+              description: Replace its files. No restart is needed.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_faults_total{node="n1", code="AMNESIA"}', values: 1x20}
+      - {series: 'lockstep_faults_total{node="n2", code="AMNESIA"}', values: _x15 1x5}
+    alert_rule_test:
+      - alertname: LockstepFault
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, code: AMNESIA}
+            exp_annotations:
+              summary: n2 reported AMNESIA
+              description: Look up the code in the troubleshooting guide.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_peers_refused_total{node="n1", code="WRONG_PEER"}', values: 1x20}
+      - {series: 'lockstep_peers_refused_total{node="n2", code="WRONG_PEER"}', values: 1+1x20}
+    alert_rule_test:
+      - alertname: LockstepPeerRefused
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, code: WRONG_PEER}
+            exp_annotations:
+              summary: A connection of n2 was refused with WRONG_PEER
+              description: Look up the code in the troubleshooting guide.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_loop_stalls_total{node="n1", loop="core"}', values: 1x20}
+      - {series: 'lockstep_loop_stalls_total{node="n2", loop="core"}', values: _x15 1x5}
+    alert_rule_test:
+      - alertname: LockstepLoopStalled
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2, loop: core}
+            exp_annotations:
+              summary: The core loop of n2 stalled
+              description: The node's log has the stack.

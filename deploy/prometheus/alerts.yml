@@ -1,0 +1,147 @@
+# Scrape every node, ready or not, in a job named "lockstep". See ../README.md.
+groups:
+  - name: lockstep
+    rules:
+      - alert: LockstepNodeDown
+        expr: up{job="lockstep"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: Prometheus cannot scrape {{ $labels.instance }}
+          description: Run lockstep status, then restart or replace the node.
+
+      - alert: LockstepNoNodes
+        expr: absent(up{job="lockstep"} == 1)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus can scrape no node of the job lockstep
+          description: Check the nodes and the scrape configuration.
+
+      - alert: LockstepNoLeader
+        expr: max by (job, namespace, group) (lockstep_group_leads) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Group {{ $labels.group }} has no leader
+          description: Run lockstep status, and start a majority of the voters.
+
+      - alert: LockstepNotReady
+        expr: lockstep_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} is not ready"
+          description: The node's /ready lists the reasons.
+
+      - alert: LockstepNotLive
+        expr: lockstep_live == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} is blocked or has stopped"
+          description: Keep its log and restart the process.
+
+      - alert: LockstepReplicaStopped
+        expr: lockstep_groups_stopped > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A replica on {{ $labels.node }} has stopped
+          description: Run lockstep status for the fault and its remedy.
+
+      - alert: LockstepDiskNotWritable
+        expr: lockstep_disk_writable == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.node }} is full or has failed
+          description: Free space or repair the disk. Do not restart a node whose disk is full.
+
+      - alert: LockstepDiskSlow
+        expr: rate(lockstep_log_write_seconds_sum[5m]) / rate(lockstep_log_write_seconds_count[5m]) > 0.1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Log syncs on {{ $labels.node }} average more than 100 ms
+          description: Run lockstep drain for the node, and check its disk.
+
+      - alert: LockstepDiskStalled
+        expr: lockstep_log_unsynced_seconds > 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Writes on {{ $labels.node }} wait more than 1 s for the disk
+          description: Run lockstep drain for the node, and check its disk.
+
+      - alert: LockstepFollowerLagging
+        expr: lockstep_group_lag > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A follower of group {{ $labels.group }} is more than 10,000 entries behind
+          description: Run lockstep status to find it, and check its disk and network.
+
+      - alert: LockstepFrequentElections
+        expr: sum without (here) (increase(lockstep_leaderships_total{group!=""}[15m])) > 6
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} keeps seeing new leaders of group {{ $labels.group }}"
+          description: Look for packet loss, slow syncs and garbage collection pauses.
+
+      - alert: LockstepOverloaded
+        expr: rate(lockstep_proposals_refused_total{reason="OVERLOADED"}[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} keeps refusing proposals"
+          description: Reduce the load, or find the slow stage in the latency metrics.
+
+      - alert: LockstepSnapshotFailed
+        expr: increase(lockstep_snapshots_total{event="failed"}[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A snapshot failed on {{ $labels.node }}
+          description: The log grows until one succeeds. Check free space and the node's errors.
+
+      - alert: LockstepClockOffset
+        expr: lockstep_clock_offset_seconds > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The clock of {{ $labels.node }} is more than 5 s from log time
+          description: Check time synchronization on this node and the leader.
+
+      - alert: LockstepCertificateExpiring
+        expr: lockstep_certificate_left_seconds < 7 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within a week
+          description: Replace its files. No restart is needed.
+
+      # These counters first appear with the value 1, which increase() alone would miss.
+      - alert: LockstepFault
+        expr: |
+          increase(lockstep_faults_total[10m]) > 0
+          or (lockstep_faults_total unless last_over_time(lockstep_faults_total[1h] offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} reported {{ $labels.code }}"
+          description: Look up the code in the troubleshooting guide.
+
+      - alert: LockstepPeerRefused
+        expr: |
+          increase(lockstep_peers_refused_total[10m]) > 0
+          or (lockstep_peers_refused_total unless last_over_time(lockstep_peers_refused_total[1h] offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: A connection of {{ $labels.node }} was refused with {{ $labels.code }}
+          description: Look up the code in the troubleshooting guide.
+
+      - alert: LockstepLoopStalled
+        expr: |
+          increase(lockstep_loop_stalls_total[10m]) > 0
+          or (lockstep_loop_stalls_total unless last_over_time(lockstep_loop_stalls_total[1h] offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: The {{ $labels.loop }} loop of {{ $labels.node }} stalled
+          description: The node's log has the stack.
