@@ -18,6 +18,7 @@
     <properties>
         <!-- The tests are short: starting more JVMs would cost more than it saves. -->
         <lockstep.forks>1</lockstep.forks>
+        <shade-plugin.version>3.6.2</shade-plugin.version>
     </properties>
 
     <dependencies>
@@ -30,4 +31,64 @@
             <artifactId>raft-storage-tools</artifactId>
         </dependency>
     </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-shade-plugin</artifactId>
+                <version>${shade-plugin.version}</version>
+                <executions>
+                    <execution>
+                        <goals>
+                            <goal>shade</goal>
+                        </goals>
+                    </execution>
+                </executions>
+                <configuration>
+                    <outputFile>${project.build.directory}/lockstep.jar</outputFile>
+                    <createDependencyReducedPom>false</createDependencyReducedPom>
+                    <artifactSet>
+                        <includes>
+                            <include>dev.lockstep:*</include>
+                            <include>com.google.code.gson:gson</include>
+                            <include>info.picocli:picocli</include>
+                            <include>org.slf4j:slf4j-api</include>
+                        </includes>
+                    </artifactSet>
+                    <!-- Of the modules that need Netty, only the API's records and the PEM parser are used. -->
+                    <filters>
+                        <filter>
+                            <artifact>dev.lockstep:raft-admin</artifact>
+                            <includes>
+                                <include>**/admin/api/*</include>
+                            </includes>
+                        </filter>
+                        <filter>
+                            <artifact>dev.lockstep:raft-transport-netty</artifact>
+                            <includes>
+                                <include>**/tls/Pem*</include>
+                                <include>**/tls/CertificateChains*</include>
+                            </includes>
+                        </filter>
+                        <filter>
+                            <artifact>*:*</artifact>
+                            <excludes>
+                                <exclude>**/module-info.class</exclude>
+                                <exclude>META-INF/MANIFEST.MF</exclude>
+                            </excludes>
+                        </filter>
+                    </filters>
+                    <transformers>
+                        <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
+                            <mainClass>dev.lockstep.raft.cli.Main</mainClass>
+                            <manifestEntries>
+                                <Implementation-Version>${project.version}</Implementation-Version>
+                            </manifestEntries>
+                        </transformer>
+                    </transformers>
+                </configuration>
+            </plugin>
+        </plugins>
+    </build>
 </project>

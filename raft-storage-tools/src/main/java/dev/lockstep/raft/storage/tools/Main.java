@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.tools;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.nio.charset.Charset;
+import picocli.CommandLine;
 
 /** The entry point of the {@code lockstep-storage} command. */
 public final class Main {
@@ -15,8 +16,13 @@ public final class Main {
      * @param arguments the subcommand and its options
      */
     public static void main(String[] arguments) {
+        System.exit(commandLine().execute(arguments));
+    }
+
+    /** Returns the commands, for another tool to mount. Confirmations come from standard input. */
+    public static CommandLine commandLine() {
         BufferedReader in =
                 new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
-        System.exit(StorageCommand.line(in).execute(arguments));
+        return StorageCommand.line(in);
     }
 }

@@ -1,0 +1,185 @@
+package dev.lockstep.raft.cli;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonParseException;
+import dev.lockstep.raft.admin.api.ApiError;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.HttpURLConnection;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLSocketFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends single requests to admin endpoints and classifies their failures.
+ *
+ * <p>Unlike {@code HttpClient}, {@link HttpURLConnection} starts without initializing TLS, times
+ * out on a stalled body, and connects in a separate step, which tells an unsent change from one
+ * with an unknown outcome.
+ */
+final class AdminClient {
+    private static final int CONNECT_MILLIS = 3_000;
+    private static final int READ_MILLIS = 10_000;
+    private static final int MAX_JSON_BYTES = 32 << 20;
+    private static final Gson GSON = new Gson();
+
+    /** Consumes a response body, whose length is -1 if it is unknown. */
+    interface BodyReader<T> {
+        T read(InputStream body, long length) throws IOException;
+    }
+
+    private final String token;
+    private final @Nullable SSLSocketFactory tls;
+    private final int timeoutMillis;
+
+    AdminClient(String token, @Nullable SSLSocketFactory tls, Duration timeout) {
+        this.token = token;
+        this.tls = tls;
+        timeoutMillis = (int) Math.min(timeout.toMillis(), Integer.MAX_VALUE);
+    }
+
+    static URI url(String address, boolean secure) {
+        String text =
+                address.contains("://") ? address : (secure ? "https://" : "http://") + address;
+        String invalid = "invalid endpoint '" + address + "'; use HOST:PORT or an http(s) URL";
+        try {
+            URI url = new URI(text.replaceFirst("/+$", ""));
+            if (!text.matches("https?://[^/:?#@][^?#@]*") || url.toURL().getPort() > 0xffff) {
+                throw new CommandException(Exit.USAGE, invalid);
+            }
+            return url;
+        } catch (URISyntaxException | IOException e) {
+            throw new CommandException(Exit.USAGE, invalid);
+        }
+    }
+
+    <T> T get(URI endpoint, String path, Class<T> type) {
+        HttpURLConnection http = connect(endpoint, path, null);
+        try {
+            checkStatus(http);
+            return parse(http.getInputStream(), type);
+        } catch (IOException e) {
+            throw unreachable(endpoint, e);
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    /** Sends a change at most once. */
+    <T> T post(URI endpoint, String path, Object request, Class<T> type) {
+        try {
+            return post(endpoint, path, request, (body, length) -> parse(body, type));
+        } catch (IOException e) {
+            throw new CommandException(
+                    Exit.UNKNOWN,
+                    endpoint
+                            + " did not confirm the change ("
+                            + CommandException.describe(e)
+                            + "). It may have taken effect; check 'lockstep status' first");
+        }
+    }
+
+    /**
+     * Sends a request at most once, and streams the response.
+     *
+     * @throws IOException if the request may have been carried out
+     */
+    <T> T post(URI endpoint, String path, Object request, BodyReader<T> reader) throws IOException {
+        byte[] body = GSON.toJson(request).getBytes(StandardCharsets.UTF_8);
+        HttpURLConnection http = connect(endpoint, path, body);
+        try {
+            try (OutputStream out = http.getOutputStream()) {
+                out.write(body);
+            }
+            checkStatus(http);
+            return reader.read(http.getInputStream(), http.getContentLengthLong());
+        } finally {
+            http.disconnect();
+        }
+    }
+
+    private HttpURLConnection connect(URI endpoint, String path, byte @Nullable [] body) {
+        try {
+            var http = (HttpURLConnection) URI.create(endpoint + path).toURL().openConnection();
+            if (tls != null && http instanceof HttpsURLConnection https) {
+                https.setSSLSocketFactory(tls);
+            }
+            http.setInstanceFollowRedirects(false);
+            http.setConnectTimeout(Math.min(CONNECT_MILLIS, timeoutMillis));
+            http.setReadTimeout(
+                    body == null ? Math.min(READ_MILLIS, timeoutMillis) : timeoutMillis);
+            http.setRequestProperty("Accept", "*/*");
+            http.setRequestProperty("Connection", "close");
+            if (body != null) {
+                http.setRequestMethod("POST");
+                http.setDoOutput(true);
+                // Without streaming mode, the JDK repeats a POST that gets no response.
+                http.setFixedLengthStreamingMode(body.length);
+                http.setRequestProperty("Content-Type", "application/json");
+                if (!token.isEmpty()) {
+                    http.setRequestProperty("Authorization", "Bearer " + token);
+                }
+            }
+            http.connect();
+            return http;
+        } catch (IOException e) {
+            throw unreachable(endpoint, e);
+        }
+    }
+
+    private void checkStatus(HttpURLConnection http) throws IOException {
+        int status = http.getResponseCode();
+        if (status == HttpURLConnection.HTTP_OK) {
+            return;
+        }
+        if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
+            throw new CommandException(
+                    Exit.UNAUTHORIZED,
+                    (token.isEmpty() ? "this command needs credentials" : "the token was rejected")
+                            + "; use --token-file, LOCKSTEPCTL_TOKEN, or --cert and --key");
+        }
+        InputStream body = http.getErrorStream();
+        if (body == null || !String.valueOf(http.getContentType()).contains("json")) {
+            throw new IOException("HTTP status " + status);
+        }
+        ApiError error = parse(body, ApiError.class);
+        String message = Objects.requireNonNullElse(error.message(), "HTTP status " + status);
+        if (status == HttpURLConnection.HTTP_FORBIDDEN) {
+            throw new CommandException(Exit.UNAUTHORIZED, message);
+        }
+        // A status alone proves nothing: a proxy may have sent it after forwarding the request.
+        if (!"NOT_DONE".equals(error.outcome())) {
+            throw new IOException(message);
+        }
+        throw new CommandException(
+                Exit.REFUSED,
+                message,
+                status == HttpURLConnection.HTTP_UNAVAILABLE || "NOT_LEADER".equals(error.code()));
+    }
+
+    private static <T> T parse(InputStream body, Class<T> type) throws IOException {
+        try {
+            T value =
+                    GSON.fromJson(
+                            new String(body.readNBytes(MAX_JSON_BYTES), StandardCharsets.UTF_8),
+                            type);
+            if (value == null) {
+                throw new IOException("the response is empty");
+            }
+            return value;
+        } catch (JsonParseException e) {
+            throw new IOException("the response is not from a Lockstep admin endpoint", e);
+        }
+    }
+
+    private static CommandException unreachable(URI endpoint, IOException e) {
+        return new CommandException(
+                Exit.UNREACHABLE, endpoint + " (" + CommandException.describe(e) + ")", true);
+    }
+}

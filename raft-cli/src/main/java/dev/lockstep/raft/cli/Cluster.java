@@ -1,0 +1,208 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.admin.api.GroupPage;
+import dev.lockstep.raft.admin.api.NodeInfo;
+import java.io.IOException;
+import java.net.URI;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Routes requests: reads to any endpoint that responds, and changes to a particular node. */
+final class Cluster {
+    /** Long enough for an election, and short enough to report a lost quorum promptly. */
+    private static final Duration RETRY_LIMIT = Duration.ofSeconds(15);
+
+    private final AdminClient client;
+    private final Duration timeout;
+
+    /** The endpoint that responded last is first. */
+    private final List<URI> endpoints;
+
+    private final Map<URI, String> nodes = new HashMap<>();
+    private @Nullable String name;
+
+    Cluster(AdminClient client, List<URI> endpoints, Duration timeout) {
+        this.client = client;
+        this.endpoints = new ArrayList<>(endpoints);
+        this.timeout = timeout;
+    }
+
+    Deadline deadline() {
+        return new Deadline(timeout);
+    }
+
+    ClusterInfo status() {
+        return read(
+                "/v1/cluster",
+                ClusterInfo.class,
+                info -> info.groups() > 0 && info.unavailableGroups() == 0);
+    }
+
+    GroupView group(String group) {
+        return new GroupView(
+                read(
+                        "/v1/group?name=" + group,
+                        GroupDetail.class,
+                        detail -> new GroupView(detail).isFromLeader()));
+    }
+
+    /** Returns a node's replicas whose group name contains the filter. */
+    List<GroupInfo> replicas(String node, String filter) {
+        List<GroupInfo> all = new ArrayList<>();
+        String path = "/v1/groups?limit=1000&node=" + node + "&filter=" + filter + "&offset=";
+        while (true) {
+            GroupPage page = read(path + all.size(), GroupPage.class, any -> true);
+            all.addAll(page.groups());
+            if (page.groups().isEmpty() || all.size() >= page.total()) {
+                return all;
+            }
+        }
+    }
+
+    /** Returns the node that served the last read. */
+    String contact() {
+        return identify(endpoints.get(0));
+    }
+
+    <T> T post(String node, String path, Object request, Class<T> type) {
+        return client.post(locate(node), path, request, type);
+    }
+
+    <T> T download(String node, String path, Object request, AdminClient.BodyReader<T> reader)
+            throws IOException {
+        return client.post(locate(node), path, request, reader);
+    }
+
+    /** Repeats an action while it fails in a way that is temporary and had no effect. */
+    <T> T retrying(Supplier<T> action) {
+        Deadline deadline =
+                new Deadline(timeout.compareTo(RETRY_LIMIT) < 0 ? timeout : RETRY_LIMIT);
+        while (true) {
+            try {
+                return action.get();
+            } catch (CommandException e) {
+                if (!e.retryable || !deadline.pause()) {
+                    throw e;
+                }
+                nodes.clear();
+            }
+        }
+    }
+
+    static ClusterNode node(ClusterInfo status, String node) {
+        List<String> known = status.nodes().stream().map(ClusterNode::node).toList();
+        if (!known.contains(node)) {
+            throw new CommandException(
+                    Exit.USAGE,
+                    "there is no node " + node + "; the nodes are " + String.join(", ", known));
+        }
+        return status.nodes().get(known.indexOf(node));
+    }
+
+    /** Returns the first preferred response, or else the first: a node may be partitioned. */
+    private <T> T read(String path, Class<T> type, Predicate<T> preferred) {
+        T best = null;
+        CommandException refusal = null;
+        List<String> failures = new ArrayList<>();
+        for (URI endpoint : List.copyOf(endpoints)) {
+            try {
+                identify(endpoint);
+                T response = client.get(endpoint, path, type);
+                if (best == null || preferred.test(response)) {
+                    best = response;
+                    endpoints.remove(endpoint);
+                    endpoints.add(0, endpoint);
+                }
+                if (preferred.test(response)) {
+                    break;
+                }
+            } catch (CommandException e) {
+                failures.add(CommandException.describe(e));
+                if (e.exit != Exit.UNREACHABLE) {
+                    refusal = e;
+                }
+            }
+        }
+        if (best != null) {
+            return best;
+        }
+        throw refusal != null
+                ? refusal
+                : new CommandException(
+                        Exit.UNREACHABLE,
+                        "cannot reach "
+                                + String.join(", ", failures)
+                                + "; check that --endpoints names the admin port of a running node");
+    }
+
+    /**
+     * Finds a node's endpoint. An advertised address may lead elsewhere from this machine, as a
+     * loopback address does, so each candidate must first identify itself.
+     */
+    private URI locate(String node) {
+        for (Map.Entry<URI, String> known : nodes.entrySet()) {
+            if (known.getValue().equals(node)) {
+                return known.getKey();
+            }
+        }
+        Set<URI> candidates = new LinkedHashSet<>();
+        List<String> failures = new ArrayList<>();
+        String advertised = node(status(), node).endpoint();
+        if (advertised == null) {
+            failures.add("it advertises no endpoint");
+        } else if (endpoints.get(0).getScheme().equals("https")
+                && !advertised.startsWith("https://")) {
+            failures.add(advertised + " would receive the credentials without TLS");
+        } else {
+            candidates.add(AdminClient.url(advertised, false));
+        }
+        candidates.addAll(endpoints);
+        for (URI candidate : candidates) {
+            try {
+                String found = identify(candidate);
+                if (found.equals(node)) {
+                    return candidate;
+                }
+                if (candidate.toString().equals(advertised)) {
+                    failures.add(candidate + " is node " + found);
+                }
+            } catch (CommandException e) {
+                failures.add(CommandException.describe(e));
+            }
+        }
+        throw new CommandException(
+                Exit.UNREACHABLE,
+                "cannot reach node "
+                        + node
+                        + ": "
+                        + String.join(", ", failures)
+                        + "; if it is running, add its address to --endpoints");
+    }
+
+    private String identify(URI endpoint) {
+        String known = nodes.get(endpoint);
+        if (known != null) {
+            return known;
+        }
+        NodeInfo info = client.get(endpoint, "/v1/node", NodeInfo.class);
+        if (info.node() == null || name != null && !name.equals(info.cluster())) {
+            throw new CommandException(
+                    Exit.UNREACHABLE, endpoint + " (not a node of this cluster)");
+        }
+        name = info.cluster();
+        nodes.put(endpoint, info.node());
+        return info.node();
+    }
+}

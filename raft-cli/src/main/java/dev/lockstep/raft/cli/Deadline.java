@@ -1,0 +1,32 @@
+package dev.lockstep.raft.cli;
+
+import java.time.Duration;
+
+/** Paces and limits a polling loop. */
+final class Deadline {
+    private static final long MAX_PAUSE_MILLIS = 400;
+
+    private final long startNanos = System.nanoTime();
+    private final Duration limit;
+    private long pauseMillis = 25;
+
+    Deadline(Duration limit) {
+        this.limit = limit;
+    }
+
+    /** Waits before the next attempt, or returns false if the time is up. */
+    boolean pause() {
+        long leftMillis = limit.minusNanos(System.nanoTime() - startNanos).toMillis();
+        if (leftMillis <= 0) {
+            return false;
+        }
+        try {
+            Thread.sleep(Math.min(pauseMillis, leftMillis));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+        pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+        return true;
+    }
+}

@@ -1,0 +1,85 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.PeerInfo;
+import java.util.Optional;
+
+/** Answers questions about one report on a group. */
+record GroupView(GroupDetail detail) {
+    boolean isFromLeader() {
+        return detail.status().role().equals("LEADER");
+    }
+
+    /** Returns the leader, or fails with a retryable error. */
+    String leader() {
+        String leader = detail.status().leader();
+        if (leader == null) {
+            throw unavailable();
+        }
+        return leader;
+    }
+
+    /** Returns the configuration, or fails with a retryable error. */
+    Members members() {
+        Members members = detail.status().members();
+        if (members == null) {
+            throw unavailable();
+        }
+        return members;
+    }
+
+    /** Returns whether no change is under way. */
+    boolean isSettled() {
+        return members().committed() && members().outgoing().isEmpty();
+    }
+
+    boolean isMember(String node) {
+        return isVoter(node) || members().learners().contains(node);
+    }
+
+    boolean isVoter(String node) {
+        return members().voters().contains(node);
+    }
+
+    boolean isWitness(String node) {
+        return members().witnesses().contains(node);
+    }
+
+    /** Returns whether the node votes, or will when it has caught up. */
+    boolean willVote(String node) {
+        return isVoter(node) || members().joining().contains(node);
+    }
+
+    Optional<PeerInfo> peer(String node) {
+        return detail.peers().stream().filter(peer -> peer.node().equals(node)).findFirst();
+    }
+
+    /** Returns whether the leader reports that it cannot reach the node. */
+    boolean isDown(String node) {
+        return peer(node).filter(peer -> !peer.reachable()).isPresent();
+    }
+
+    /** Returns the preferred node if it has a current full replica, or else the reporting node. */
+    String fullReplica(String preferred) {
+        return !isWitness(preferred) && peer(preferred).filter(PeerInfo::caughtUp).isPresent()
+                ? preferred
+                : detail.status().node();
+    }
+
+    static String role(Members members, String node) {
+        if (members.joining().contains(node)) {
+            return "joining member";
+        } else if (members.witnesses().contains(node)) {
+            return "witness";
+        }
+        return members.learners().contains(node) ? "learner" : "voter";
+    }
+
+    private static CommandException unavailable() {
+        return new CommandException(
+                Exit.REFUSED,
+                "there is no leader; run 'lockstep status' and start the voters that are down",
+                true);
+    }
+}

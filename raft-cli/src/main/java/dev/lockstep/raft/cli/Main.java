@@ -1,0 +1,170 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import picocli.CommandLine;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** The entry point of the {@code lockstep} command. */
+public final class Main {
+    private Main() {}
+
+    /**
+     * Runs a command, then exits the JVM with one of the codes that {@code lockstep help} lists.
+     */
+    public static void main(String[] arguments) {
+        System.setProperty("slf4j.internal.verbosity", "ERROR"); // the jar has no logging backend
+        PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
+        PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+        Thread command = Thread.currentThread();
+        CountDownLatch finished = new CountDownLatch(1);
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> interrupt(command, finished)));
+        int code = execute(System.getenv(), out, err, stderrIsTerminal(), arguments);
+        finished.countDown();
+        System.exit(code);
+    }
+
+    /** On Ctrl-C, gives a backup a moment to delete its temporary file. */
+    private static void interrupt(Thread command, CountDownLatch finished) {
+        if (finished.getCount() == 0) {
+            return;
+        }
+        command.interrupt();
+        try {
+            finished.await(1, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /**
+     * Runs a command in this JVM.
+     *
+     * @param environment the variables to use in place of the process's
+     * @return the exit code
+     */
+    public static int run(
+            Map<String, String> environment,
+            PrintWriter out,
+            PrintWriter err,
+            String... arguments) {
+        return execute(environment, out, err, false, arguments);
+    }
+
+    private static int execute(
+            Map<String, String> environment,
+            PrintWriter out,
+            PrintWriter err,
+            boolean terminal,
+            String[] arguments) {
+        try {
+            return commandLine(new Connection(environment), new Output(out, err, terminal))
+                    .setOut(out)
+                    .setErr(err)
+                    .execute(expandHelp(arguments));
+        } finally {
+            out.flush();
+            err.flush();
+        }
+    }
+
+    /** Turns {@code help members add} and {@code storage help cut} into {@code ... --help}. */
+    private static String[] expandHelp(String[] arguments) {
+        List<String> words = new ArrayList<>(List.of(arguments));
+        int at = words.indexOf("help");
+        if (words.isEmpty() || at == 0 || at == 1 && words.get(0).matches("members|storage")) {
+            words.remove("help");
+            words.add("--help");
+        }
+        return words.toArray(String[]::new);
+    }
+
+    private static CommandLine commandLine(Connection connection, Output output) {
+        CommandLine storage =
+                dev.lockstep.raft.storage.tools.Main.commandLine().setCommandName("storage");
+        storage.getCommandSpec().removeSubcommand("help"); // it cannot inherit --help
+        CommandLine line =
+                new CommandLine(new LockstepCommand(connection, output))
+                        .addSubcommand(new StatusCommand(connection, output))
+                        .addSubcommand(new MembersCommand(connection, output))
+                        .addSubcommand(new BackupCommand(connection, output))
+                        .addSubcommand(storage)
+                        .registerConverter(NodeId.class, converter(NodeId::of))
+                        .registerConverter(GroupId.class, converter(GroupId::of))
+                        .registerConverter(Duration.class, converter(Connection::duration));
+        line.setParameterExceptionHandler(
+                (e, arguments) -> {
+                    output.json =
+                            List.of(arguments)
+                                    .contains("--json"); // parsing may have stopped before it
+                    return output.fail(Exit.USAGE, usageError(e));
+                });
+        line.setExecutionExceptionHandler(
+                (e, command, parsed) ->
+                        output.fail(
+                                e instanceof CommandException known ? known.exit : Exit.REFUSED,
+                                CommandException.describe(e)));
+        line.setExecutionStrategy(
+                parsed ->
+                        output.json && parsed.asCommandLineList().contains(storage)
+                                ? output.fail(
+                                        Exit.USAGE, "storage commands print text only; omit --json")
+                                : new CommandLine.RunLast().execute(parsed));
+
+        Map<String, String> codes = new LinkedHashMap<>();
+        for (Exit exit : Exit.values()) {
+            codes.put(Integer.toString(exit.code), exit.meaning);
+        }
+        String version =
+                Objects.requireNonNullElse(
+                        Main.class.getPackage().getImplementationVersion(), "(unpackaged)");
+        line.getCommandSpec().version("lockstep " + version).usageMessage().exitCodeList(codes);
+        return line;
+    }
+
+    private static String usageError(ParameterException e) {
+        String help = "see '" + e.getCommandLine().getCommandSpec().qualifiedName() + " --help'";
+        if (e instanceof UnmatchedArgumentException unmatched
+                && !unmatched.getSuggestions().isEmpty()) {
+            help = "try '" + unmatched.getSuggestions().get(0) + "', or " + help;
+        }
+        return e.getMessage() + "; " + help;
+    }
+
+    private static <T> ITypeConverter<T> converter(Function<String, T> parse) {
+        return text -> {
+            try {
+                return parse.apply(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(String.valueOf(e.getMessage()));
+            }
+        };
+    }
+
+    private static boolean stderrIsTerminal() {
+        try {
+            return Files.readSymbolicLink(Path.of("/proc/self/fd/2"))
+                    .toString()
+                    .matches("/dev/(pts/|tty).*");
+        } catch (IOException e) {
+            return CommandLine.Help.Ansi.AUTO.enabled(); // not Linux: go by standard output
+        }
+    }
+}

@@ -1,0 +1,286 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.admin.api.MemberStep;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.MembersRequest;
+import dev.lockstep.raft.admin.api.PeerInfo;
+import dev.lockstep.raft.model.MembershipChange.Action;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes the membership of one group. Each step is planned from the current configuration and is
+ * conditional on its index, so a rerun continues where an earlier run stopped.
+ */
+final class MemberChange {
+    private final Cluster cluster;
+    private final Output output;
+    private final String group;
+    private GroupView view;
+    private Members members;
+    private boolean changed;
+
+    MemberChange(Cluster cluster, Output output, String group) {
+        this.cluster = cluster;
+        this.output = output;
+        this.group = group;
+        view = cluster.retrying(() -> settled(cluster.group(group), 0));
+        members = view.members();
+    }
+
+    boolean isMember(String node) {
+        return members.voters().contains(node) || members.learners().contains(node);
+    }
+
+    void add(String node, Action action) {
+        apply(
+                () -> {
+                    if (!view.isMember(node)) {
+                        return step(action, node);
+                    }
+                    if (view.isWitness(node) != (action == Action.ADD_WITNESS)
+                            || action == Action.ADD_LEARNER && view.willVote(node)) {
+                        throw new CommandException(
+                                Exit.REFUSED,
+                                node
+                                        + " is already a "
+                                        + GroupView.role(members, node)
+                                        + "; remove it before you add it in another role");
+                    }
+                    if (view.isVoter(node)
+                            && ownReport(node).filter(own -> own.members() == null).isPresent()) {
+                        throw new CommandException(
+                                Exit.REFUSED,
+                                node
+                                        + " is a member but has no data; run 'lockstep members replace "
+                                        + node
+                                        + "'");
+                    }
+                    return action == Action.ADD_VOTER && !view.willVote(node)
+                            ? step(action, node)
+                            : List.of();
+                });
+    }
+
+    void promote(String node) {
+        apply(
+                () -> {
+                    requireMember(node);
+                    // Unlike PROMOTE, ADD_VOTER accepts a learner that is still catching up.
+                    return view.willVote(node) ? List.of() : step(Action.ADD_VOTER, node);
+                });
+    }
+
+    void remove(String node) {
+        apply(() -> removal(node));
+    }
+
+    void readmit(String node) {
+        apply(
+                () -> {
+                    requireMember(node);
+                    // A configuration names nodes only, so ask the node whether its replica takes
+                    // part.
+                    boolean admitted =
+                            !view.isDown(node)
+                                    && ownReport(node)
+                                            .filter(
+                                                    own ->
+                                                            own.leader() != null
+                                                                    && (own.members() != null
+                                                                            || view.peer(node)
+                                                                                    .filter(
+                                                                                            peer ->
+                                                                                                    peer.stage()
+                                                                                                            .equals(
+                                                                                                                    "SNAPSHOT"))
+                                                                                    .isPresent()))
+                                            .isPresent();
+                    return admitted ? List.of() : step(Action.REPLACE, node);
+                });
+    }
+
+    void replace(String old, String successor) {
+        if (!isMember(successor)) {
+            requireMember(old);
+        }
+        if (view.isWitness(old) && !isMember(successor)) {
+            // The number of witnesses is bounded, so there may be no room for both.
+            apply(
+                    () ->
+                            Stream.concat(
+                                            removal(old).stream(),
+                                            step(Action.ADD_WITNESS, successor).stream())
+                                    .toList());
+        } else if (view.isWitness(old)) {
+            add(successor, Action.ADD_WITNESS);
+        } else if (isMember(old)) {
+            add(successor, view.willVote(old) ? Action.ADD_VOTER : Action.ADD_LEARNER);
+        }
+        awaitCatchUp(successor);
+        apply(
+                () -> {
+                    requireMember(successor);
+                    return removal(old);
+                });
+    }
+
+    /** Waits until the node keeps up with the leader and, unless it is a learner, votes. */
+    void awaitCatchUp(String node) {
+        Deadline deadline = cluster.deadline();
+        String state;
+        try (Progress progress = output.progress(node + " in " + group)) {
+            do {
+                try {
+                    refresh();
+                } catch (CommandException e) {
+                    state = CommandException.describe(e);
+                    continue;
+                }
+                requireMember(node);
+                Optional<PeerInfo> peer = view.peer(node);
+                if (!members.joining().contains(node)
+                        && peer.map(PeerInfo::caughtUp).orElse(view.isVoter(node))) {
+                    progress.update(1, "caught up");
+                    return;
+                }
+                state =
+                        peer.map(MemberChange::state)
+                                .orElse("the leader's endpoint is unreachable");
+                progress.update(peer.map(PeerInfo::progress).orElse(0.0), state);
+            } while (deadline.pause());
+        }
+        throw new CommandException(
+                Exit.UNKNOWN,
+                node
+                        + " is a member but is not ready yet ("
+                        + state
+                        + "); rerun the command to keep waiting");
+    }
+
+    static String state(PeerInfo peer) {
+        if (!peer.reachable()) {
+            return "unreachable";
+        } else if (peer.stage().equals("SNAPSHOT")) {
+            return "receiving a snapshot";
+        }
+        return peer.caughtUp() ? "replicating" : "catching up";
+    }
+
+    /** Prints the node's resulting role, and returns the result for JSON. */
+    Result report(String node) {
+        String role = isMember(node) ? "a " + GroupView.role(members, node) : "not a member";
+        output.text(
+                group
+                        + ": "
+                        + node
+                        + " is "
+                        + role
+                        + (changed ? " now" : "; nothing changed")
+                        + ". Voters: "
+                        + String.join(", ", members.voters()));
+        return new Result(group, changed, isMember(view.leader()) ? view.leader() : null, members);
+    }
+
+    record Result(
+            String group,
+            boolean changed,
+            @Nullable String leader,
+            List<String> voters,
+            List<String> learners,
+            List<String> witnesses) {
+        Result(String group, boolean changed, @Nullable String leader, Members members) {
+            this(group, changed, leader, members.voters(), members.learners(), members.witnesses());
+        }
+    }
+
+    /** The leader checks the quorum too, but counts a dead voter for one more election timeout. */
+    private List<MemberStep> removal(String node) {
+        List<String> rest = members.voters().stream().filter(voter -> !voter.equals(node)).toList();
+        List<String> down = rest.stream().filter(view::isDown).toList();
+        if (view.isVoter(node) && !down.isEmpty() && 2 * down.size() >= rest.size()) {
+            throw new CommandException(
+                    Exit.REFUSED,
+                    "removing "
+                            + node
+                            + " would lose the quorum; first start or remove "
+                            + String.join(", ", down));
+        }
+        return isMember(node) ? step(Action.REMOVE, node) : List.of();
+    }
+
+    private void apply(Supplier<List<MemberStep>> plan) {
+        members =
+                cluster.retrying(
+                        () -> {
+                            refresh();
+                            List<MemberStep> steps = plan.get();
+                            return steps.isEmpty() ? members : send(steps);
+                        });
+    }
+
+    private Members send(List<MemberStep> steps) {
+        var request = new MembersRequest(group, steps, members.index());
+        try {
+            Members result =
+                    cluster.post(
+                            view.fullReplica(cluster.contact()),
+                            "/v1/members",
+                            request,
+                            Members.class);
+            changed = true;
+            return result;
+        } catch (CommandException e) {
+            if (e.exit == Exit.REFUSED
+                    && cluster.group(group).members().index() > members.index()) {
+                throw concurrentChange();
+            }
+            throw e;
+        }
+    }
+
+    private Optional<GroupInfo> ownReport(String node) {
+        try {
+            return cluster.replicas(node, group).stream()
+                    .filter(own -> own.group().equals(group))
+                    .findFirst();
+        } catch (CommandException e) {
+            output.warn("cannot check the replica on " + node + ": " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    private void refresh() {
+        view = settled(cluster.group(group), members.index());
+        members = view.members();
+    }
+
+    private static GroupView settled(GroupView view, long minimumIndex) {
+        if (!view.isVoter(view.leader())
+                || !view.isSettled()
+                || view.members().index() < minimumIndex) {
+            throw concurrentChange();
+        }
+        return view;
+    }
+
+    private void requireMember(String node) {
+        if (!isMember(node)) {
+            throw new CommandException(
+                    Exit.REFUSED, node + " is not a member; see 'lockstep members list'");
+        }
+    }
+
+    private static CommandException concurrentChange() {
+        return new CommandException(
+                Exit.REFUSED, "another membership change is under way; try again later", true);
+    }
+
+    private static List<MemberStep> step(Action action, String node) {
+        return List.of(new MemberStep(action.name(), node));
+    }
+}

@@ -1,0 +1,131 @@
+package dev.lockstep.raft.cli;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ScopeType;
+
+/** Prints results as text or JSON. Escapes every character that could control a terminal. */
+final class Output {
+    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
+
+    @Option(
+            names = "--json",
+            scope = ScopeType.INHERIT,
+            description = "Print JSON instead of text.")
+    boolean json;
+
+    private final PrintWriter out;
+    private final PrintWriter err;
+    private final boolean terminal;
+    private final List<Object> groups = new ArrayList<>();
+
+    Output(PrintWriter out, PrintWriter err, boolean terminal) {
+        this.out = out;
+        this.err = err;
+        this.terminal = terminal;
+    }
+
+    /** Prints a line, except in JSON mode. */
+    void text(String line) {
+        if (!json) {
+            out.println(escape(line));
+        }
+    }
+
+    /** Prints a value in JSON mode only. */
+    void json(Object value) {
+        if (json) {
+            Gson gson =
+                    new GsonBuilder()
+                            .setPrettyPrinting()
+                            .serializeNulls()
+                            .disableHtmlEscaping()
+                            .create();
+            gson.toJson(value).lines().map(Output::escape).forEach(out::println);
+        }
+    }
+
+    /** Prints aligned columns, except in JSON mode. */
+    void table(List<String> header, List<List<?>> rows) {
+        List<List<String>> cells = new ArrayList<>(List.of(header));
+        for (List<?> row : rows) {
+            cells.add(row.stream().map(cell -> escape(cell.toString())).toList());
+        }
+        int[] widths = new int[header.size()];
+        for (List<String> row : cells) {
+            Arrays.setAll(widths, i -> Math.max(widths[i], row.get(i).length()));
+        }
+        for (List<String> row : cells) {
+            StringBuilder line = new StringBuilder();
+            for (int i = 0; i < widths.length; i++) {
+                line.append(row.get(i)).append(" ".repeat(widths[i] - row.get(i).length() + 2));
+            }
+            text(line.toString().stripTrailing());
+        }
+    }
+
+    /** Runs an action on each group, and keeps the results for the JSON object. */
+    void forEachGroup(List<String> names, Function<String, Object> action) {
+        for (String name : names) {
+            try {
+                groups.add(action.apply(name));
+            } catch (CommandException e) {
+                throw new CommandException(e.exit, "group " + name + ": " + e.getMessage());
+            }
+        }
+        json(Map.of("groups", groups));
+    }
+
+    void warn(String message) {
+        err.println("lockstep: " + escape(message));
+    }
+
+    /** Reports a failure and returns its exit code. */
+    int fail(Exit exit, String message) {
+        warn(message);
+        json(new Failure(message, exit.code, groups));
+        return exit.code;
+    }
+
+    record Failure(String error, int exitCode, List<Object> groups) {}
+
+    Progress progress(String label) {
+        return new Progress(err, terminal, label);
+    }
+
+    /** Uses JSON's escape syntax, so that a line of JSON keeps its meaning. */
+    static String escape(String text) {
+        return CONTROL.matcher(text)
+                .replaceAll(
+                        match -> {
+                            StringBuilder escaped = new StringBuilder();
+                            match.group()
+                                    .chars()
+                                    .forEach(c -> escaped.append("\\u%04x".formatted(c)));
+                            return Matcher.quoteReplacement(escaped.toString());
+                        });
+    }
+
+    static String size(long bytes) {
+        if (bytes < 1024) {
+            return bytes + " B";
+        }
+        int unit = (63 - Long.numberOfLeadingZeros(bytes)) / 10;
+        return String.format(
+                Locale.ROOT, "%.1f %ciB", bytes / Math.pow(1024, unit), "KMGTPE".charAt(unit - 1));
+    }
+
+    static String count(long number, String noun) {
+        return number + " " + noun + (number == 1 ? "" : "s");
+    }
+}

@@ -1,0 +1,205 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.FaultInfo;
+import dev.lockstep.raft.admin.api.GroupInfo;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.model.NodeId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** The {@code status} command. */
+@Command(
+        name = "status",
+        description = {
+            "Shows the nodes and how many failures the cluster survives.",
+            "Exits with 1 unless every group has a quorum and every member is ready."
+        })
+final class StatusCommand implements Callable<Integer> {
+    @Option(
+            names = "--safe-to-stop",
+            paramLabel = "NODE",
+            description = "Check instead that every group keeps its quorum without this node.")
+    @Nullable NodeId stopping;
+
+    @Option(names = "--wait", description = "Wait until the check passes, up to --timeout.")
+    boolean await;
+
+    private final Connection connection;
+    private final Output output;
+
+    StatusCommand(Connection connection, Output output) {
+        this.connection = connection;
+        this.output = output;
+    }
+
+    @Override
+    public Integer call() {
+        ClusterInfo status = poll(connection.open());
+        List<String> problems = problems(status);
+        output.json(status);
+        print(status);
+        if (!problems.isEmpty()) {
+            output.warn(
+                    (stopping == null ? "not healthy: " : stopping + " is not safe to stop: ")
+                            + String.join("; ", problems));
+            return Exit.CHECK_FAILED.code;
+        }
+        if (stopping != null) {
+            output.text(stopping + " is safe to stop.");
+        }
+        return Exit.OK.code;
+    }
+
+    private ClusterInfo poll(Cluster cluster) {
+        Deadline deadline = cluster.deadline();
+        String shown = "";
+        while (true) {
+            String reason;
+            try {
+                ClusterInfo status = cluster.status();
+                List<String> problems = problems(status);
+                if (problems.isEmpty() || !await || !deadline.pause()) {
+                    return status;
+                }
+                reason = problems.get(0);
+            } catch (CommandException e) {
+                if (!await || e.exit != Exit.UNREACHABLE && !e.retryable || !deadline.pause()) {
+                    throw e;
+                }
+                reason = CommandException.describe(e);
+            }
+            if (!reason.equals(shown)) {
+                output.warn("waiting: " + reason);
+                shown = reason;
+            }
+        }
+    }
+
+    private List<String> problems(ClusterInfo status) {
+        if (stopping == null) {
+            return healthProblems(status);
+        }
+        ClusterNode node = Cluster.node(status, stopping.value());
+        return node.safeToStop() ? List.of() : List.of(node.reason());
+    }
+
+    private static List<String> healthProblems(ClusterInfo status) {
+        List<String> problems = new ArrayList<>();
+        if (status.groups() == 0) {
+            problems.add("no group is open");
+        } else if (status.unavailableGroups() > 0) {
+            problems.add(
+                    Output.count(status.unavailableGroups(), "group")
+                            + " without a leader or quorum");
+        }
+        for (ClusterNode node : status.nodes()) {
+            if (node.voterIn() + node.learnerIn() > 0 && !state(node).equals("ready")) {
+                problems.add(node.node() + " is " + state(node));
+            }
+        }
+        return problems;
+    }
+
+    private static String state(ClusterNode node) {
+        NodeInfo info = node.info();
+        if (info == null) {
+            return node.state().equals("DOWN") ? "down" : "not reporting";
+        }
+        return info.live() && info.ready() && info.groups() >= node.voterIn() + node.learnerIn()
+                ? "ready"
+                : "not ready";
+    }
+
+    private void print(ClusterInfo status) {
+        String health =
+                status.unavailableGroups() > 0
+                        ? "unavailable"
+                        : healthProblems(status).isEmpty() ? "healthy" : "degraded";
+        output.text(
+                "Cluster "
+                        + status.cluster()
+                        + " is "
+                        + health
+                        + " ("
+                        + Output.count(status.groups(), "group")
+                        + ", as seen from "
+                        + status.node()
+                        + ").");
+        output.text(
+                "It survives "
+                        + Output.count(status.failuresTolerated(), "more failure")
+                        + ": "
+                        + status.reason());
+        output.text("");
+        boolean single = status.groups() == 1;
+        output.table(
+                List.of(
+                        "NODE",
+                        "STATE",
+                        single ? "ROLE" : "LEADS",
+                        single ? "TERM" : "GROUPS",
+                        "LAG",
+                        "SAFE TO STOP",
+                        "ENDPOINT"),
+                status.nodes().stream().<List<?>>map(node -> row(node, single)).toList());
+        for (ClusterNode node : status.nodes()) {
+            notes(node).forEach(note -> output.text(node.node() + ": " + note));
+        }
+    }
+
+    private static List<?> row(ClusterNode node, boolean single) {
+        NodeInfo info = node.info();
+        GroupInfo replica = info == null ? null : info.onlyGroup();
+        String leading = info == null ? "-" : Integer.toString(info.leading());
+        String term = replica == null ? "-" : Long.toString(replica.term());
+        return List.of(
+                node.node(),
+                state(node) + (info != null && info.draining() ? ", drained" : ""),
+                single ? role(node, replica) : leading,
+                single ? term : Integer.toString(node.voterIn() + node.learnerIn()),
+                node.lagEntries(),
+                node.safeToStop() ? "yes" : "no",
+                Objects.requireNonNullElse(node.endpoint(), "-"));
+    }
+
+    private static String role(ClusterNode node, @Nullable GroupInfo replica) {
+        if (node.voterIn() == 0) {
+            return node.learnerIn() > 0 ? "learner" : "non-member";
+        } else if (replica == null) {
+            return "voter";
+        }
+        Members members = replica.members();
+        return members != null && members.witnesses().contains(node.node())
+                ? "witness"
+                : replica.role().toLowerCase(Locale.ROOT);
+    }
+
+    private static List<String> notes(ClusterNode node) {
+        NodeInfo info = node.info();
+        if (info == null) {
+            return Stream.ofNullable(node.error()).toList();
+        }
+        return Stream.concat(
+                        info.problems().stream().limit(3),
+                        info.faults().stream()
+                                .filter(FaultInfo::active)
+                                .map(
+                                        fault ->
+                                                fault.code()
+                                                        + ": "
+                                                        + fault.message()
+                                                        + " Remedy: "
+                                                        + fault.remedy()))
+                .toList();
+    }
+}

@@ -1,0 +1,168 @@
+package dev.lockstep.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.net.httpserver.HttpHandler;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the command against scripted endpoints. */
+class FailureTest {
+    private static final String DRAINED = "{'node':'n1','draining':true,'failures':{}}";
+    private final List<HttpServer> servers = new ArrayList<>();
+    private final List<String> posts = new CopyOnWriteArrayList<>();
+    @TempDir Path directory;
+
+    @AfterEach
+    void stop() {
+        servers.forEach(server -> server.stop(0));
+    }
+
+    @Test
+    void changeWithAnUnknownOutcomeIsSentOnce() throws IOException {
+        for (HttpHandler handler :
+                List.<HttpHandler>of(
+                        exchange -> exchange.close(),
+                        reply(504, "{'outcome':'UNKNOWN','message':'timeout'}"),
+                        reply(503, "{'message':'from a proxy'}"))) {
+            posts.clear();
+            run("drain n1 -e", serve(handler) + "," + serve(handler))
+                    .fails(6, "may have taken effect");
+            assertThat(posts).containsExactly("Bearer secret");
+        }
+    }
+
+    @Test
+    void changeThatHadNoEffectIsRetried() throws IOException {
+        HttpHandler busy = reply(503, "{'outcome':'NOT_DONE','message':'busy'}");
+        String endpoint =
+                serve(
+                        exchange ->
+                                (posts.size() == 1 ? busy : reply(200, DRAINED)).handle(exchange));
+        Path token = Files.writeString(directory.resolve("token"), "from-file\n");
+        run("drain n1 -e", endpoint, "--token-file", token).prints("n1 is drained");
+        assertThat(posts).containsExactly("Bearer from-file", "Bearer from-file");
+    }
+
+    @Test
+    void brokenEndpointIsSkipped() throws IOException {
+        String broken = serve(reply(200, DRAINED));
+        servers.get(0).removeContext("/v1/node");
+        servers.get(0).removeContext("/");
+        run("status -e", broken).fails(4, broken, "--endpoints");
+        run("-e", broken + "," + serve(reply(200, DRAINED)), "drain", "n1").prints("drained");
+    }
+
+    @Test
+    void addressThatLeadsToAnotherNodeReceivesNoChange() throws IOException {
+        run("drain n2 -e", serve(reply(200, DRAINED)))
+                .fails(4, "cannot reach node n2", "is node n1");
+        assertThat(posts).isEmpty();
+    }
+
+    @Test
+    void serverTextCannotControlTheTerminal() throws IOException {
+        String endpoint =
+                serve(reply(409, "{'outcome':'NOT_DONE','message':'a\\u001b[2J\\u009b\\nb'}"));
+        Run run = run("drain n1 --json -e", endpoint).fails(3, "a\\u001b[2J\\u009b\\u000ab");
+        assertThat(run.out()).matches("[ -~\\r\\n]*");
+        assertThat(run.json().get("error").getAsString()).isEqualTo("a\033[2J\233\nb");
+    }
+
+    @Test
+    void invalidBackupLeavesNoFile() throws IOException {
+        run("backup -g g --node n1 -e", serve(reply(200, "short")), directory.resolve("b"))
+                .fails(3, "no backup was saved");
+        assertThat(directory).isEmptyDirectory();
+    }
+
+    @Test
+    void usageErrorIsOneLineWithARemedy() {
+        Map.of(
+                        "status",
+                        "LOCKSTEPCTL_ENDPOINTS",
+                        "stauts",
+                        "try 'status'",
+                        "members",
+                        "lockstep members --help",
+                        "status --timeout 5",
+                        "such as",
+                        "status -e http://",
+                        "HOST:PORT",
+                        "status --cacert absent.pem",
+                        "absent.pem: no such file",
+                        "members replace a b --no-wait",
+                        "omit --no-wait",
+                        "storage verify x --json",
+                        "omit --json")
+                .forEach(
+                        (words, remedy) ->
+                                assertThat(run(words).fails(2, remedy).err()).hasLineCount(1));
+    }
+
+    @Test
+    void progressRedrawsOneLineOnATerminal() {
+        StringWriter err = new StringWriter();
+        try (Progress progress = new Progress(new PrintWriter(err), true, "backup")) {
+            progress.update(0.5, Output.size(1536));
+            progress.update(1, Output.size(3072));
+        }
+        assertThat(err.toString())
+                .startsWith("\r[##########----------] 50% backup: 1.5 KiB")
+                .contains("\r[####################] 100% backup: 3.0 KiB")
+                .containsOnlyOnce("\n");
+    }
+
+    private static Run run(String words, Object... more) {
+        return Run.of(Map.of("LOCKSTEPCTL_TOKEN", "secret"), words, more);
+    }
+
+    /** Starts node n1, which claims that n2 has the same address. */
+    private String serve(HttpHandler change) throws IOException {
+        HttpServer server =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        servers.add(server);
+        String url = "http://localhost:" + server.getAddress().getPort();
+        server.createContext("/v1/node", reply(200, "{'cluster':'c','node':'n1'}"));
+        server.createContext(
+                "/v1/cluster",
+                reply(
+                        200,
+                        "{'groups':1,'nodes':[{'node':'n1'},{'node':'n2','endpoint':'"
+                                + url
+                                + "'}]}"));
+        server.createContext(
+                "/",
+                exchange -> {
+                    exchange.getRequestBody().readAllBytes();
+                    posts.add(exchange.getRequestHeaders().getFirst("Authorization"));
+                    change.handle(exchange);
+                });
+        server.start();
+        return url;
+    }
+
+    private static HttpHandler reply(int status, String json) {
+        byte[] body = json.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
+        return exchange -> {
+            exchange.getResponseHeaders().add("Content-Type", "application/json");
+            exchange.sendResponseHeaders(status, body.length);
+            exchange.getResponseBody().write(body);
+            exchange.close();
+        };
+    }
+}
