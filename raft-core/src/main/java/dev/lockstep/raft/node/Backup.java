@@ -4,11 +4,13 @@ import dev.lockstep.raft.runtime.backup.BackupFile;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.runtime.backup.BackupStream;
 import dev.lockstep.raft.runtime.backup.Gzip;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.zip.ZipException;
 
 /**
  * A backup from {@link RaftGroup#backup}, which can be read once. {@code lockstep storage restore}
@@ -80,7 +82,15 @@ public final class Backup implements AutoCloseable {
      *     interrupted; the temporary file is deleted
      */
     public static BackupInfo save(InputStream in, Path file, boolean gzip) throws IOException {
-        return create(file, out -> Gzip.copy(Gzip.decode(in), out, gzip));
+        try {
+            return create(file, out -> Gzip.copy(Gzip.decode(in), out, gzip));
+        } catch (EOFException | ZipException e) {
+            throw new IOException(
+                    "the received backup is truncated or corrupt ("
+                            + e
+                            + "). Nothing was written. Take it again.",
+                    e);
+        }
     }
 
     /**
