@@ -275,12 +275,7 @@ class OnlineBackupTest {
         try (RaftHost host = host("old").callbacks(executor).start()) {
             RaftGroup group = host.open("g", new Store(0));
             try (Backup backup =
-                    executor.submit(
-                                    () ->
-                                            group.propose(ONE)
-                                                    .thenApply(done -> group.backup().join()))
-                            .get()
-                            .get()) {
+                    group.propose(ONE).thenApply(done -> group.backup().join()).get()) {
                 assertThat(backup.saveTo(root.resolve("backup"), false)).isEqualTo(backup.info());
             }
         } finally {
