@@ -30,6 +30,11 @@
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-storage-tools</artifactId>
         </dependency>
+        <dependency>
+            <groupId>org.bouncycastle</groupId>
+            <artifactId>bcpkix-jdk18on</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpHandler;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsConfigurator;
+import com.sun.net.httpserver.HttpsParameters;
+import com.sun.net.httpserver.HttpsServer;
+import dev.lockstep.raft.transport.netty.tls.PemContext;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -17,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -72,6 +77,30 @@ class FailureTest {
         run("drain n2 -e", serve(reply(200, DRAINED)))
                 .fails(4, "cannot reach node n2", "is node n1");
         assertThat(posts).isEmpty();
+    }
+
+    @Test
+    @Tag("slow")
+    void tlsChecksBothEndsAndIsNeverDowngraded() throws Exception {
+        Path host = SelfSigned.write(directory, "localhost");
+        Path client = SelfSigned.write(directory, "operator");
+        HttpsServer server =
+                HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        server.setHttpsConfigurator(
+                new HttpsConfigurator(PemContext.read(client, host, null)) {
+                    @Override
+                    public void configure(HttpsParameters parameters) {
+                        var tls = getSSLContext().getDefaultSSLParameters();
+                        tls.setNeedClientAuth(true);
+                        parameters.setSSLParameters(tls);
+                    }
+                });
+        String drain = "drain -e " + serve(server, reply(200, DRAINED)).replace("http://", "");
+        run(drain, "n1", "--cacert", client, "--cert", client).fails(4, "TLS failed");
+        run(drain, "n1", "--cacert", host).fails(4, "cannot reach");
+        run(drain, "n2", "--cacert", host, "--cert", client).fails(4, "without TLS");
+        assertThat(posts).isEmpty();
+        run(drain, "n1", "--cacert", host, "--cert", client).prints("drained");
     }
 
     @Test
@@ -135,6 +164,10 @@ class FailureTest {
     private String serve(HttpHandler change) throws IOException {
         HttpServer server =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        return serve(server, change);
+    }
+
+    private String serve(HttpServer server, HttpHandler change) {
         servers.add(server);
         String url = "http://localhost:" + server.getAddress().getPort();
         server.createContext("/v1/node", reply(200, "{'cluster':'c','node':'n1'}"));
