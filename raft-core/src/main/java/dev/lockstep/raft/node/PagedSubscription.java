@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.request.DerivedCall;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -73,7 +74,18 @@ final class PagedSubscription implements Subscription {
         CompletableFuture<Subscription> started =
                 group.nextEvents(prefix, EventPage.NOW)
                         .thenApply(now -> group.subscribe(prefix, now.throughIndex(), subscriber));
-        CompletableFuture<Subscription> result = started.copy();
+        CompletableFuture<Subscription> result = started.newIncompleteFuture();
+        DerivedCall.whenComplete(
+                started,
+                result,
+                (subscription, error) -> {
+                    if (error == null) {
+                        result.complete(subscription);
+                    } else {
+                        result.completeExceptionally(
+                                error instanceof CompletionException ? error.getCause() : error);
+                    }
+                });
         CompletableFuture<?> unused =
                 result.whenComplete(
                         (subscription, error) -> {

@@ -29,6 +29,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +47,7 @@ class EveryCallEndsTest {
 
     /** Their futures wait as long as the replica is open. */
     private static final Set<String> WITHOUT_DEADLINE =
-            Set.of("awaitLeader", "awaitReady", "awaitVoter", "snapshot", "stopped");
+            Set.of("awaitLeader", "awaitReady", "awaitVoter", "nextEvents", "snapshot", "stopped");
 
     private static final RaftOptions OPTIONS =
             RaftOptions.defaults()
@@ -83,6 +84,9 @@ class EveryCallEndsTest {
         }
         if (type == String.class) {
             return "sum";
+        }
+        if (type == Consumer.class) {
+            return (Consumer<Object>) event -> {};
         }
         if (type == long.class) {
             return 1L;
