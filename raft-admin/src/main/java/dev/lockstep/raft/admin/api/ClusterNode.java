@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param node the node's name
  * @param endpoint the base URL of its admin endpoint, if known
- * @param state {@code UP} (its endpoint responded), {@code CONNECTED} (only its Raft connection is up) or {@code DOWN}
+ * @param state {@code UP} (its endpoint responded), {@code CONNECTED} (only its Raft connection is
+ *     up) or {@code DOWN}
  * @param error why {@code info} is missing
  * @param safeToStop whether every group is known to stay available without this node
  * @param reason the explanation of {@code safeToStop}
@@ -16,4 +17,14 @@ import org.jspecify.annotations.Nullable;
  * @param lagEntries its largest lag in any group, as reported by the leaders
  * @param info the node's own report, if it is {@code UP}
  */
-public record ClusterNode(String node, @Nullable String endpoint, String state, @Nullable String error, boolean safeToStop, String reason, int voterIn, int learnerIn, long lagEntries, @Nullable NodeInfo info) {}
+public record ClusterNode(
+        String node,
+        @Nullable String endpoint,
+        String state,
+        @Nullable String error,
+        boolean safeToStop,
+        String reason,
+        int voterIn,
+        int learnerIn,
+        long lagEntries,
+        @Nullable NodeInfo info) {}

@@ -11,4 +11,5 @@ import org.jspecify.annotations.Nullable;
  * @param leader the new leader
  * @param previousLeader the leader before it, if known
  */
-public record Election(long atMillis, String group, long term, String leader, @Nullable String previousLeader) {}
+public record Election(
+        long atMillis, String group, long term, String leader, @Nullable String previousLeader) {}

@@ -13,4 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param atMillis when it was last observed, in milliseconds since the Unix epoch
  * @param times the number of groups affected if active, or else the number of occurrences
  */
-public record FaultInfo(String code, @Nullable String group, String message, String remedy, boolean active, long atMillis, int times) {}
+public record FaultInfo(
+        String code,
+        @Nullable String group,
+        String message,
+        String remedy,
+        boolean active,
+        long atMillis,
+        int times) {}

@@ -9,4 +9,5 @@ import java.util.List;
  * @param peers the other members; empty unless {@code status} is the leader's
  * @param snapshotTransfers the snapshots that this replica is sending or receiving
  */
-public record GroupDetail(GroupInfo status, List<PeerInfo> peers, List<TransferInfo> snapshotTransfers) {}
+public record GroupDetail(
+        GroupInfo status, List<PeerInfo> peers, List<TransferInfo> snapshotTransfers) {}

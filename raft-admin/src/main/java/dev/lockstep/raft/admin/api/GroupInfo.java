@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param group the group's name
  * @param node the replica's node
- * @param role {@code LEADER}, {@code FOLLOWER}, {@code PRE_CANDIDATE}, {@code CANDIDATE}, {@code FOUNDING} or {@code HALTED}
+ * @param role {@code LEADER}, {@code FOLLOWER}, {@code PRE_CANDIDATE}, {@code CANDIDATE}, {@code
+ *     FOUNDING} or {@code HALTED}
  * @param term the replica's term
  * @param leader the leader, if known
  * @param lastIndex the index of the last log entry
@@ -17,4 +18,15 @@ import org.jspecify.annotations.Nullable;
  * @param members the latest configuration, once the replica has one
  * @param fault the replica's fault, if any
  */
-public record GroupInfo(String group, String node, String role, long term, @Nullable String leader, long lastIndex, long commit, long applied, long snapshot, @Nullable Members members, @Nullable FaultInfo fault) {}
+public record GroupInfo(
+        String group,
+        String node,
+        String role,
+        long term,
+        @Nullable String leader,
+        long lastIndex,
+        long commit,
+        long applied,
+        long snapshot,
+        @Nullable Members members,
+        @Nullable FaultInfo fault) {}

@@ -12,4 +12,10 @@ import java.util.Map;
  * @param failed the number of transfers that were not seen to succeed
  * @param failures the reasons for up to 50 of those, by group
  */
-public record LeadershipResult(String node, boolean draining, int moved, int leading, int failed, Map<String, String> failures) {}
+public record LeadershipResult(
+        String node,
+        boolean draining,
+        int moved,
+        int leading,
+        int failed,
+        Map<String, String> failures) {}

@@ -13,4 +13,11 @@ import java.util.List;
  * @param joining the learners that will be promoted when they have caught up
  * @param witnesses the members that store no commands
  */
-public record Members(long index, boolean committed, List<String> voters, List<String> outgoing, List<String> learners, List<String> joining, List<String> witnesses) {}
+public record Members(
+        long index,
+        boolean committed,
+        List<String> voters,
+        List<String> outgoing,
+        List<String> learners,
+        List<String> joining,
+        List<String> witnesses) {}

@@ -10,4 +10,5 @@ import org.jspecify.annotations.Nullable;
  * @param steps the steps, each for a different node
  * @param expectedIndex the configuration index that must be current, if any
  */
-public record MembersRequest(@Nullable String group, List<MemberStep> steps, @Nullable Long expectedIndex) {}
+public record MembersRequest(
+        @Nullable String group, List<MemberStep> steps, @Nullable Long expectedIndex) {}

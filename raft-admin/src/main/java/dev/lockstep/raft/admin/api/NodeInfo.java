@@ -24,4 +24,21 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotTransfers up to 50 snapshots that it is receiving
  * @param elections up to 50 recent elections, newest first
  */
-public record NodeInfo(String cluster, String node, long boot, boolean live, boolean ready, List<String> problems, boolean draining, String disk, int groups, int leading, int halted, @Nullable GroupInfo onlyGroup, List<String> connectedPeers, Activity activity, List<FaultInfo> faults, List<TransferInfo> snapshotTransfers, List<Election> elections) {}
+public record NodeInfo(
+        String cluster,
+        String node,
+        long boot,
+        boolean live,
+        boolean ready,
+        List<String> problems,
+        boolean draining,
+        String disk,
+        int groups,
+        int leading,
+        int halted,
+        @Nullable GroupInfo onlyGroup,
+        List<String> connectedPeers,
+        Activity activity,
+        List<FaultInfo> faults,
+        List<TransferInfo> snapshotTransfers,
+        List<Election> elections) {}

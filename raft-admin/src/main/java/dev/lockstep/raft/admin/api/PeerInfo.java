@@ -1,6 +1,5 @@
 package dev.lockstep.raft.admin.api;
 
-
 /**
  * A leader's view of another member.
  *
@@ -12,6 +11,16 @@ package dev.lockstep.raft.admin.api;
  * @param lagEntries the number of entries that it has not acknowledged
  * @param lagMillis the age of the oldest of those entries
  * @param caughtUp whether it is reachable and keeps up with the leader
- * @param progress from 0 to 1: the fraction of the snapshot transferred in stage {@code SNAPSHOT}, or else of the log
+ * @param progress from 0 to 1: the fraction of the snapshot transferred in stage {@code SNAPSHOT},
+ *     or else of the log
  */
-public record PeerInfo(String node, boolean voter, boolean reachable, String stage, long match, long lagEntries, long lagMillis, boolean caughtUp, double progress) {}
+public record PeerInfo(
+        String node,
+        boolean voter,
+        boolean reachable,
+        String stage,
+        long match,
+        long lagEntries,
+        long lagMillis,
+        boolean caughtUp,
+        double progress) {}

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.admin.api;
 
-
 /**
  * A snapshot transfer in progress.
  *
@@ -11,4 +10,5 @@ package dev.lockstep.raft.admin.api;
  * @param transferredBytes the bytes transferred so far
  * @param totalBytes the size of the snapshot
  */
-public record TransferInfo(String group, String from, String to, long index, long transferredBytes, long totalBytes) {}
+public record TransferInfo(
+        String group, String from, String to, long index, long transferredBytes, long totalBytes) {}

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.admin.api;
 
-
 /**
  * A completed leadership transfer.
  *

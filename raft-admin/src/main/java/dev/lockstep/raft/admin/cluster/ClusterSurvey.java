@@ -1,0 +1,142 @@
+package dev.lockstep.raft.admin.cluster;
+
+import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.NodeInfo;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftHost;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Asks all nodes for their reports, in parallel. Thread-safe. */
+public final class ClusterSurvey {
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration DISCONNECTED_TIMEOUT = Duration.ofMillis(300);
+
+    private final RaftHost host;
+    private final PeerClient client;
+    private final Executor executor;
+    private final SharedCall<Survey> surveys;
+    private volatile Map<String, GroupSafety> knownGroups = Map.of();
+
+    private record Survey(Map<String, NodeReport> reports, ClusterInfo info) {}
+
+    public ClusterSurvey(
+            RaftHost host,
+            Supplier<CompletableFuture<NodeReport>> local,
+            PeerClient client,
+            Executor executor) {
+        this.host = host;
+        this.client = client;
+        this.executor = executor;
+        this.surveys = new SharedCall<>(() -> local.get().thenCompose(this::survey), executor);
+    }
+
+    /** Returns the cluster's current state. */
+    public CompletableFuture<ClusterInfo> cluster() {
+        return surveys.get().thenApply(Survey::info);
+    }
+
+    /** Finds the nodes that have a group open: the leader first and witnesses last. */
+    public CompletableFuture<List<String>> locate(String group, boolean leaderOnly) {
+        return surveys.get()
+                .thenApply(
+                        survey -> {
+                            Map<String, ReplicaState> replicas =
+                                    ClusterSafety.byGroup(survey.reports())
+                                            .getOrDefault(group, Map.of());
+                            String leader = GroupSafety.currentLeader(replicas);
+                            return replicas.entrySet().stream()
+                                    .filter(
+                                            replica ->
+                                                    !leaderOnly || replica.getKey().equals(leader))
+                                    .sorted(
+                                            Comparator.comparingInt(
+                                                    replica ->
+                                                            replica.getKey().equals(leader)
+                                                                    ? 0
+                                                                    : rank(
+                                                                            replica.getKey(),
+                                                                            replica.getValue())))
+                                    .map(Map.Entry::getKey)
+                                    .toList();
+                        });
+    }
+
+    private static int rank(String node, ReplicaState state) {
+        Members members = state.members();
+        return members == null || members.witnesses().contains(node) ? 2 : 1;
+    }
+
+    /** Returns the base URL that a node has advertised, if any. */
+    public @Nullable String endpoint(String node) {
+        return host.attributes(NodeId.of(node)).get("admin");
+    }
+
+    /** Returns the value of the {@code for} parameter with which peers address a node. */
+    public String addressee(String node) {
+        return host.identity().cluster() + "/" + node;
+    }
+
+    /** Sends a GET to a node. The query is empty or consists of {@code &name=value} pairs. */
+    public <T> CompletableFuture<T> ask(String node, String path, String query, Class<T> type) {
+        return ask(node, path, query, type, TIMEOUT);
+    }
+
+    private <T> CompletableFuture<T> ask(
+            String node, String path, String query, Class<T> type, Duration timeout) {
+        String endpoint = endpoint(node);
+        // An advertised address, such as a loopback address, may lead to another node, which
+        // refuses.
+        return endpoint == null
+                ? CompletableFuture.failedFuture(new IOException("its admin endpoint is unknown"))
+                : client.get(endpoint, path + "?for=" + addressee(node) + query, type, timeout);
+    }
+
+    private CompletableFuture<Survey> survey(NodeReport own) {
+        NodeInfo self = own.info();
+        Set<String> peers = new TreeSet<>(self.connectedPeers());
+        for (NodeReport.Replicas replicas : own.replicas()) {
+            peers.addAll(replicas.state().voters());
+            peers.addAll(replicas.state().learners());
+        }
+        knownGroups.values().forEach(group -> peers.addAll(group.voters()));
+        peers.remove(self.node());
+        Map<String, NodeReport> reports = new ConcurrentHashMap<>(Map.of(self.node(), own));
+        Map<String, String> errors = new ConcurrentHashMap<>();
+        List<CompletableFuture<?>> calls = new ArrayList<>();
+        for (String peer : peers) {
+            Duration timeout =
+                    self.connectedPeers().contains(peer) ? TIMEOUT : DISCONNECTED_TIMEOUT;
+            calls.add(
+                    ask(peer, NodeReport.PATH, "", NodeReport.class, timeout)
+                            .handle(
+                                    (report, failure) ->
+                                            failure == null
+                                                    ? reports.put(peer, report)
+                                                    : errors.put(
+                                                            peer, PeerClient.describe(failure))));
+        }
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture<?>[]::new))
+                .thenApplyAsync(
+                        unused -> {
+                            ClusterSafety safety =
+                                    new ClusterSafety(reports, this::endpoint, knownGroups);
+                            knownGroups = safety.groups();
+                            return new Survey(
+                                    reports, safety.describe(self.cluster(), self.node(), errors));
+                        },
+                        executor);
+    }
+}

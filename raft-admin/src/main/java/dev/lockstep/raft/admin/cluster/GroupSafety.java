@@ -1,0 +1,198 @@
+package dev.lockstep.raft.admin.cluster;
+
+import dev.lockstep.raft.admin.api.Members;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The failures that one group tolerates. A voter counts only on positive evidence, so a missing or
+ * contradictory report can only make the verdict more cautious.
+ *
+ * @param tolerated how many more nodes can fail, or {@link #UNAVAILABLE}
+ * @param needed the nodes that are not safe to stop
+ * @param reason the explanation, as a predicate of the group
+ */
+record GroupSafety(
+        int tolerated,
+        Set<String> needed,
+        String reason,
+        Set<String> voters,
+        List<String> learners) {
+    static final int UNAVAILABLE = -1;
+
+    /**
+     * Assesses a group.
+     *
+     * @param replicas the group's replicas on the nodes that reported
+     * @param links the connected peers of every node that reported
+     * @param withoutEndpoint tests whether a node has no endpoint, so that only its leader can
+     *     report on it
+     */
+    static GroupSafety of(
+            Map<String, ReplicaState> replicas,
+            Map<String, List<String>> links,
+            Predicate<String> withoutEndpoint) {
+        String leader = currentLeader(replicas);
+        ReplicaState led = leader == null ? null : replicas.get(leader);
+        Members members = led == null ? null : led.members();
+        if (leader == null || led == null || members == null) {
+            return leaderless(replicas);
+        }
+        Set<String> voters = led.voters();
+        Set<String> healthy = new TreeSet<>();
+        if (led.healthy() && voters.contains(leader)) {
+            healthy.add(leader);
+        }
+        for (String voter : voters) {
+            ReplicaState own = replicas.get(voter);
+            boolean confirmed =
+                    own == null
+                            ? !links.containsKey(voter)
+                                    && withoutEndpoint.test(voter)
+                                    && led.responsive().contains(voter)
+                            : own.healthy()
+                                    && own.term() == led.term()
+                                    && leader.equals(own.leader())
+                                    && led.caughtUp().contains(voter);
+            // Voters that reach only the leader could not elect its successor.
+            if (confirmed && healthy.stream().allMatch(other -> linked(links, voter, other))) {
+                healthy.add(voter);
+            }
+        }
+
+        int spare = spare(members, healthy);
+        String reason = describe(members, voters, healthy);
+        Set<String> needed = new TreeSet<>();
+        if (spare < 0 || !members.committed() || led.runsOnWitness()) {
+            needed.addAll(voters);
+            needed.addAll(replicas.keySet());
+            reason =
+                    spare < 0
+                            ? reason
+                            : led.runsOnWitness()
+                                    ? "commits with a witness, so recent writes are on too few full replicas"
+                                    : "has an uncommitted membership change";
+            return new GroupSafety(
+                    spare < 0 ? UNAVAILABLE : 0, needed, reason, voters, members.learners());
+        }
+        for (String voter : healthy) {
+            Set<String> rest = new TreeSet<>(healthy);
+            rest.remove(voter);
+            if (spare(members, rest) < 0) {
+                needed.add(voter);
+            }
+        }
+        List<String> promoted =
+                members.joining().stream().filter(led.caughtUp()::contains).toList();
+        if (!promoted.isEmpty()) {
+            needed.addAll(promoted);
+            reason += "; it is about to promote " + String.join(", ", promoted);
+        }
+        return new GroupSafety(spare, needed, reason, voters, members.learners());
+    }
+
+    /** Returns the verdict on a known group that no node reports any longer. */
+    static GroupSafety unreported(Set<String> voters) {
+        return new GroupSafety(
+                UNAVAILABLE, voters, "has no replica that responds", voters, List.of());
+    }
+
+    /** Returns the node that reports itself as the leader, unless a later term is known. */
+    static @Nullable String currentLeader(Map<String, ReplicaState> replicas) {
+        List<String> leaders = new ArrayList<>();
+        replicas.forEach(
+                (node, state) -> {
+                    if (node.equals(state.leader()) && !isDeposed(state, replicas)) {
+                        leaders.add(node);
+                    }
+                });
+        return leaders.size() == 1 ? leaders.get(0) : null;
+    }
+
+    private static boolean isDeposed(ReplicaState leader, Map<String, ReplicaState> replicas) {
+        // The term of a removed node means nothing unless that term has a leader.
+        return replicas.entrySet().stream()
+                .anyMatch(
+                        other ->
+                                other.getValue().term() > leader.term()
+                                        && (other.getValue().leader() != null
+                                                || leader.voters().contains(other.getKey())));
+    }
+
+    private static GroupSafety leaderless(Map<String, ReplicaState> replicas) {
+        Set<String> voters = new TreeSet<>();
+        Set<String> learners = new TreeSet<>();
+        for (ReplicaState state : replicas.values()) {
+            voters.addAll(state.voters());
+            learners.addAll(state.learners());
+        }
+        learners.removeAll(voters);
+        // Every reported configuration may be outdated, so any replica may be a voter.
+        Set<String> needed = new TreeSet<>(voters);
+        needed.addAll(replicas.keySet());
+        return new GroupSafety(
+                UNAVAILABLE,
+                needed,
+                "has no leader, or its leader cannot be asked",
+                voters,
+                List.copyOf(learners));
+    }
+
+    private static boolean linked(Map<String, List<String>> links, String one, String other) {
+        List<String> ofOne = links.get(one);
+        List<String> ofOther = links.get(other);
+        return (ofOne != null || ofOther != null)
+                && (ofOne == null || ofOne.contains(other))
+                && (ofOther == null || ofOther.contains(one));
+    }
+
+    /** Returns how many healthy voters exceed every majority, with a full replica left to lead. */
+    private static int spare(Members members, Set<String> healthy) {
+        int spare =
+                count(
+                                members.voters(),
+                                node ->
+                                        healthy.contains(node)
+                                                && !members.witnesses().contains(node))
+                        - 1;
+        for (List<String> voters : List.of(members.voters(), members.outgoing())) {
+            if (!voters.isEmpty()) {
+                spare = Math.min(spare, count(voters, healthy::contains) - majority(voters));
+            }
+        }
+        return spare;
+    }
+
+    private static String describe(Members members, Set<String> voters, Set<String> healthy) {
+        List<String> missing = voters.stream().filter(node -> !healthy.contains(node)).toList();
+        return "has "
+                + tally(members.voters(), healthy, "voters")
+                + (members.outgoing().isEmpty()
+                        ? ""
+                        : ", and " + tally(members.outgoing(), healthy, "outgoing voters"))
+                + (missing.isEmpty() ? "" : " (not counted: " + String.join(", ", missing) + ")");
+    }
+
+    private static String tally(List<String> voters, Set<String> healthy, String label) {
+        return count(voters, healthy::contains)
+                + " of "
+                + voters.size()
+                + " "
+                + label
+                + " healthy and needs "
+                + majority(voters);
+    }
+
+    private static int majority(List<String> voters) {
+        return voters.size() / 2 + 1;
+    }
+
+    private static int count(List<String> nodes, Predicate<String> test) {
+        return (int) nodes.stream().filter(test).count();
+    }
+}

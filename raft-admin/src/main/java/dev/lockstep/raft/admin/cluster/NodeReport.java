@@ -1,0 +1,30 @@
+package dev.lockstep.raft.admin.cluster;
+
+import dev.lockstep.raft.admin.api.NodeInfo;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * The report that endpoints exchange. Nodes of different versions read it, so only add fields.
+ *
+ * @param lagEntries each peer's largest lag in the groups that the node leads
+ */
+public record NodeReport(NodeInfo info, List<Replicas> replicas, Map<String, Long> lagEntries) {
+    /** The route that serves the report. */
+    public static final String PATH = "/v1/peer/report";
+
+    public NodeReport {
+        Objects.requireNonNull(info, "info");
+        replicas = List.copyOf(replicas);
+        lagEntries = Map.copyOf(lagEntries);
+    }
+
+    /** The groups whose replicas on the node are in the same state. */
+    public record Replicas(ReplicaState state, List<String> groups) {
+        public Replicas {
+            Objects.requireNonNull(state, "state");
+            groups = List.copyOf(groups);
+        }
+    }
+}

@@ -1,0 +1,217 @@
+package dev.lockstep.raft.admin.cluster;
+
+import com.google.gson.Gson;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.http.DefaultFullHttpRequest;
+import io.netty.handler.codec.http.FullHttpRequest;
+import io.netty.handler.codec.http.FullHttpResponse;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObjectAggregator;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+
+/**
+ * Reads JSON from other nodes' endpoints. A peer chooses its own URL, so this client sends no
+ * credentials, follows no redirects, and bounds each response in size and time.
+ */
+public final class PeerClient implements AutoCloseable {
+    private static final int MAX_RESPONSE_BYTES = 16 << 20;
+    private static final int MAX_LOOKUPS = 64;
+    private static final Gson GSON = new Gson();
+
+    private final Callable<SSLContext> trust;
+    private final Executor executor;
+
+    @SuppressWarnings("deprecation") // Netty 4.1 has no replacement
+    private final EventLoopGroup loop =
+            new io.netty.channel.nio.NioEventLoopGroup(
+                    1, new DefaultThreadFactory("lockstep-admin-peers", true));
+
+    /** Name lookups block, and that of a dead peer must not delay the others. */
+    private final ExecutorService lookups =
+            new ThreadPoolExecutor(
+                    0,
+                    MAX_LOOKUPS,
+                    10,
+                    TimeUnit.SECONDS,
+                    new SynchronousQueue<>(),
+                    new DefaultThreadFactory("lockstep-admin-dns", true));
+
+    /**
+     * Creates a client.
+     *
+     * @param trust supplies a context that has no private key
+     * @param executor parses responses
+     */
+    public PeerClient(Callable<SSLContext> trust, Executor executor) {
+        this.trust = trust;
+        this.executor = executor;
+    }
+
+    /** Explains why a request failed. */
+    public static String describe(Throwable failure) {
+        if (failure instanceof CompletionException && failure.getCause() != null) {
+            return describe(failure.getCause());
+        }
+        return failure instanceof TimeoutException
+                ? "its admin endpoint did not respond in time"
+                : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
+    }
+
+    <T> CompletableFuture<T> get(String endpoint, String target, Class<T> type, Duration timeout) {
+        CompletableFuture<String> body = new CompletableFuture<>();
+        try {
+            lookups.execute(() -> send(endpoint.replaceFirst("/$", "") + target, body));
+        } catch (RejectedExecutionException e) {
+            body.completeExceptionally(new IOException("too many name lookups are pending", e));
+        }
+        return body.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApplyAsync(json -> parse(json, type), executor);
+    }
+
+    private static <T> T parse(String json, Class<T> type) {
+        try {
+            return Objects.requireNonNull(GSON.fromJson(json, type));
+        } catch (RuntimeException e) {
+            throw new CompletionException(
+                    new IOException("its admin endpoint sent an invalid response", e));
+        }
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // every failure completes the body
+    private void send(String url, CompletableFuture<String> body) {
+        try {
+            URI uri = new URI(url);
+            boolean secure = "https".equals(uri.getScheme());
+            if (uri.getHost() == null
+                    || uri.getUserInfo() != null
+                    || !(secure || "http".equals(uri.getScheme()))) {
+                throw new IOException("its admin endpoint is not a plain http or https URL");
+            }
+            int port = uri.getPort() >= 0 ? uri.getPort() : secure ? 443 : 80;
+            InetAddress address = InetAddress.getByName(uri.getHost());
+            SSLEngine engine = secure ? engine(uri.getHost(), port) : null;
+            ChannelFuture connect =
+                    new Bootstrap()
+                            .group(loop)
+                            .channel(NioSocketChannel.class)
+                            .handler(
+                                    new ChannelInitializer<Channel>() {
+                                        @Override
+                                        protected void initChannel(Channel channel) {
+                                            if (engine != null) {
+                                                channel.pipeline().addLast(new SslHandler(engine));
+                                            }
+                                            channel.pipeline()
+                                                    .addLast(
+                                                            new HttpClientCodec(),
+                                                            new HttpObjectAggregator(
+                                                                    MAX_RESPONSE_BYTES),
+                                                            new Exchange(uri, body));
+                                        }
+                                    })
+                            .connect(address, port);
+            connect.addListener(
+                    done -> {
+                        if (!done.isSuccess()) {
+                            body.completeExceptionally(done.cause());
+                        }
+                    });
+            body.whenComplete((json, failure) -> connect.channel().close());
+        } catch (Exception e) {
+            body.completeExceptionally(e);
+        }
+    }
+
+    private SSLEngine engine(String host, int port) throws Exception {
+        SSLEngine engine = trust.call().createSSLEngine(host, port);
+        engine.setUseClientMode(true);
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        engine.setSSLParameters(parameters);
+        return engine;
+    }
+
+    @Override
+    public void close() {
+        lookups.shutdownNow();
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
+    }
+
+    private static final class Exchange extends SimpleChannelInboundHandler<FullHttpResponse> {
+        private final URI uri;
+        private final CompletableFuture<String> body;
+
+        Exchange(URI uri, CompletableFuture<String> body) {
+            super(FullHttpResponse.class);
+            this.uri = uri;
+            this.body = body;
+        }
+
+        @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // a failed write closes the channel
+        public void channelActive(ChannelHandlerContext context) {
+            FullHttpRequest request =
+                    new DefaultFullHttpRequest(
+                            HttpVersion.HTTP_1_1,
+                            HttpMethod.GET,
+                            uri.getRawPath() + "?" + uri.getRawQuery());
+            request.headers().set("Host", uri.getRawAuthority()).set("Connection", "close");
+            context.writeAndFlush(request);
+        }
+
+        @Override
+        protected void channelRead0(ChannelHandlerContext context, FullHttpResponse response) {
+            int status = response.status().code();
+            if (status == 200) {
+                body.complete(response.content().toString(StandardCharsets.UTF_8));
+            } else {
+                body.completeExceptionally(
+                        new IOException(
+                                "its admin endpoint responded with status "
+                                        + status
+                                        + (status == 421
+                                                ? "; the URL leads to another node, so correct admin.advertise"
+                                                : "")));
+            }
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            body.completeExceptionally(cause);
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext context) {
+            body.completeExceptionally(new IOException("its admin endpoint closed the connection"));
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package dev.lockstep.raft.admin.local;
+
+import dev.lockstep.raft.model.Fault;
+import java.util.stream.Stream;
+
+/** The short remedy for each fault code. The troubleshooting guide has the long ones. */
+final class Remedies {
+    static final String GENERAL = "Follow the message, and see this node's log.";
+
+    private Remedies() {}
+
+    /** Returns the remedy for the code of a {@code RecentError}. */
+    static String of(String code) {
+        return switch (code) {
+            case "SNAPSHOT_FAILED" ->
+                    "Check free space and the state machine's snapshot code, then run 'lockstep snapshot'. The log grows until a snapshot succeeds.";
+            case "STATES_DIFFER" ->
+                    "Look for nondeterminism or different code versions in the state machine. Keep every directory until you know which replica is right.";
+            case "LOOP_STALLED" ->
+                    "Find the blocked thread's stack in the log. Check the disk, and move blocking work out of listeners, callbacks and the state machine.";
+            default ->
+                    Stream.of(Fault.Code.values())
+                            .filter(known -> known.name().equals(code))
+                            .findFirst()
+                            .map(Remedies::of)
+                            .orElse(GENERAL);
+        };
+    }
+
+    static String of(Fault.Code code) {
+        return switch (code) {
+            case AMNESIA ->
+                    "Check for a wrong path or an unmounted volume. If the original directory is gone, run 'lockstep members replace'.";
+            case LOG_REVERTED ->
+                    "Start the node from its latest directory. If that is gone, start it from an empty one and run 'lockstep members replace'.";
+            case FOUNDING_MISMATCH ->
+                    "Configure the same initial voters on every node, and follow the message.";
+            case FOUNDING_WAITS ->
+                    "Start the nodes named in the message, and open the group on each.";
+            case WRONG_PEER ->
+                    "Correct the peers, cluster or node setting, or stop the duplicate process.";
+            case PEER_AUTH_FAILED ->
+                    "Check that both nodes use TLS, list each other, and have valid, trusted certificates for their names.";
+            case INCOMPATIBLE_VERSION -> "Upgrade the older software.";
+            case WRONG_DIRECTORY ->
+                    "Correct the data directory's path, or the cluster and node names.";
+            case DIRECTORY_LOCKED ->
+                    "Stop the other process that uses the directory. Do not delete the lock file.";
+            case LOG_CORRUPT ->
+                    "Check the disk. If the replica does not repair itself and a majority is healthy, keep its directory and replace the node.";
+            case LOG_GAP ->
+                    "Start from the complete directory. If that is gone and a majority is healthy, replace the node.";
+            case SNAPSHOT_CORRUPT ->
+                    "Check the disk. If the replica has halted, restart the node: it recovers from an older snapshot, its log or a peer.";
+            case DISK_FULL ->
+                    "Free space or enlarge the disk, without deleting log or snapshot files. Do not restart the node: it resumes by itself.";
+            case STORAGE_FAILED ->
+                    "Repair the disk and restart the node. If errors persist, replace the node.";
+            case STATE_DIVERGED ->
+                    "Look for nondeterminism, different code versions or faulty memory, then replace the replica. A restart is not enough.";
+            case STATE_MISMATCH ->
+                    "Open the group with the store that belongs to this directory, or reset the replica.";
+            case STATE_MACHINE_FAILED ->
+                    "Fix the state machine in the same way on all nodes, or repair its store, then restart.";
+            case BUG -> "Restart the node, and report the fault with its log.";
+            case JVM_ERROR ->
+                    "Restart the process. If the error recurs, check the memory limits and the class path.";
+        };
+    }
+}

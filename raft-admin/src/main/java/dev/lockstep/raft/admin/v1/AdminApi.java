@@ -1,0 +1,199 @@
+package dev.lockstep.raft.admin.v1;
+
+import com.google.gson.Gson;
+import com.google.gson.GsonBuilder;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParseException;
+import com.google.gson.Strictness;
+import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.admin.api.LeadershipResult;
+import dev.lockstep.raft.admin.api.MembersRequest;
+import dev.lockstep.raft.admin.api.SnapshotRequest;
+import dev.lockstep.raft.admin.api.TransferRequest;
+import dev.lockstep.raft.admin.cluster.ClusterSurvey;
+import dev.lockstep.raft.admin.cluster.NodeReport;
+import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.cluster.SharedCall;
+import dev.lockstep.raft.admin.local.ActivityRecorder;
+import dev.lockstep.raft.admin.local.NodeReporter;
+import dev.lockstep.raft.model.LeaderBalance;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.Backup;
+import dev.lockstep.raft.node.RaftHost;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.lang.reflect.RecordComponent;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/** Serves the routes under {@code /v1}. The caller authenticates every POST. No call blocks. */
+public final class AdminApi implements AutoCloseable {
+    /** The paths that {@link #get} serves. */
+    public static final List<String> GET_PATHS =
+            List.of(
+                    "/v1/node",
+                    "/v1/cluster",
+                    GroupQueries.PAGE_PATH,
+                    GroupQueries.DETAIL_PATH,
+                    NodeReport.PATH);
+
+    /** The paths that {@link #post} serves. */
+    public static final List<String> POST_PATHS =
+            List.of("/v1/members", "/v1/transfer", "/v1/balance", "/v1/snapshot", "/v1/backup");
+
+    private static final int MAX_FAILURES = 50;
+    private static final Gson GSON = new GsonBuilder().setStrictness(Strictness.STRICT).create();
+
+    private final RaftHost host;
+    private final ExecutorService executor =
+            Executors.newSingleThreadExecutor(new DefaultThreadFactory("lockstep-admin-api", true));
+    private final PeerClient peers;
+    private final SharedCall<NodeReport> reports;
+    private final ClusterSurvey survey;
+    private final GroupQueries queries;
+    private final GroupOperations operations;
+
+    /** A response, whose body is a {@link Download} or a record to send as JSON. */
+    public record Reply(int status, Object body) {}
+
+    /** A backup, which the receiver must close. */
+    public record Download(Backup backup, boolean compress) {}
+
+    private record NoFields() {}
+
+    /**
+     * Creates the API of a host.
+     *
+     * @param recorder a recorder that already receives the host's events and metrics
+     * @param peerTrust supplies a context without a private key, to verify other endpoints
+     */
+    public AdminApi(RaftHost host, ActivityRecorder recorder, Callable<SSLContext> peerTrust) {
+        this.host = host;
+        host.groups().forEach(recorder::adopt);
+        peers = new PeerClient(peerTrust, executor);
+        reports = new SharedCall<>(new NodeReporter(host, recorder, executor)::report, executor);
+        survey = new ClusterSurvey(host, reports::get, peers, executor);
+        queries = new GroupQueries(host, survey);
+        operations = new GroupOperations(host, survey);
+    }
+
+    /** Serves a GET. Failures are replies too. */
+    public CompletableFuture<Reply> get(String path, Function<String, @Nullable String> query) {
+        return reply(
+                () -> {
+                    String addressee = query.apply("for");
+                    String self = survey.addressee(host.identity().node().toString());
+                    if (addressee != null && !addressee.equals(self)) {
+                        throw ApiException.notDone(
+                                421, "WRONG_NODE", "this is " + self + ", not " + addressee, null);
+                    }
+                    return switch (path) {
+                        case "/v1/node" -> reports.get().thenApply(NodeReport::info);
+                        case "/v1/cluster" -> survey.cluster();
+                        case GroupQueries.PAGE_PATH -> queries.page(query);
+                        case GroupQueries.DETAIL_PATH ->
+                                queries.detail(query.apply("name"), addressee != null);
+                        case NodeReport.PATH -> reports.get();
+                        default -> throw new IllegalArgumentException("not a GET route: " + path);
+                    };
+                });
+    }
+
+    /** Serves a POST. Failures are replies too. */
+    public CompletableFuture<Reply> post(String path, String json) {
+        return reply(
+                () ->
+                        switch (path) {
+                            case "/v1/members" ->
+                                    operations.changeMembers(parse(json, MembersRequest.class));
+                            case "/v1/transfer" ->
+                                    operations.transfer(parse(json, TransferRequest.class));
+                            case "/v1/snapshot" ->
+                                    operations.snapshot(parse(json, SnapshotRequest.class));
+                            case "/v1/backup" -> backup(parse(json, BackupRequest.class));
+                            case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
+                            default ->
+                                    throw new IllegalArgumentException("not a POST route: " + path);
+                        });
+    }
+
+    private CompletableFuture<Download> backup(BackupRequest request) {
+        return operations
+                .fullReplica(request.group())
+                .thenCompose(group -> group.backup())
+                .thenApply(backup -> new Download(backup, request.compress()));
+    }
+
+    private CompletableFuture<LeadershipResult> moveLeaders(
+            String json, Supplier<CompletableFuture<LeaderBalance>> operation) {
+        parse(json, NoFields.class);
+        return operation
+                .get()
+                .thenApply(
+                        result -> {
+                            Map<String, String> failures = new TreeMap<>();
+                            result.kept().entrySet().stream()
+                                    .limit(MAX_FAILURES)
+                                    .forEach(
+                                            kept ->
+                                                    failures.put(
+                                                            kept.getKey().name(),
+                                                            (kept.getValue() instanceof NotDone
+                                                                            ? ""
+                                                                            : "outcome unknown: ")
+                                                                    + kept.getValue()
+                                                                            .getMessage()));
+                            return new LeadershipResult(
+                                    host.identity().node().toString(),
+                                    false,
+                                    result.moved().size(),
+                                    host.status().led(),
+                                    result.kept().size(),
+                                    failures);
+                        });
+    }
+
+    private CompletableFuture<Reply> reply(Supplier<CompletableFuture<?>> handler) {
+        return CompletableFuture.completedFuture(handler)
+                .thenComposeAsync(
+                        call -> call.get().thenApply(body -> new Reply(200, body)), executor)
+                .exceptionally(
+                        failure -> {
+                            ApiException error = ApiException.of(failure);
+                            return new Reply(error.status(), error.error());
+                        });
+    }
+
+    /** Rejects unknown fields: ignoring a misspelled one would make a different change. */
+    private static <T extends Record> T parse(String json, Class<T> type) {
+        List<String> fields =
+                Stream.of(type.getRecordComponents()).map(RecordComponent::getName).toList();
+        String expected = "the body must be a JSON object with fields from " + fields;
+        try {
+            if (!(GSON.fromJson(json.isBlank() ? "{}" : json, JsonElement.class)
+                            instanceof JsonObject object)
+                    || !fields.containsAll(object.keySet())) {
+                throw ApiException.badRequest(expected);
+            }
+            return GSON.fromJson(json.isBlank() ? "{}" : json, type);
+        } catch (JsonParseException e) {
+            throw ApiException.badRequest(expected + ": " + e.getMessage());
+        }
+    }
+
+    @Override
+    public void close() {
+        peers.close();
+        executor.shutdown();
+    }
+}

@@ -1,0 +1,196 @@
+package dev.lockstep.raft.admin.v1;
+
+import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.GroupPage;
+import dev.lockstep.raft.admin.cluster.ClusterSurvey;
+import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.local.Descriptions;
+import dev.lockstep.raft.admin.local.NodeReporter;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Lists and describes groups, asking another node where that one knows more. */
+final class GroupQueries {
+    static final String PAGE_PATH = "/v1/groups";
+    static final String DETAIL_PATH = "/v1/group";
+    private static final int DEFAULT_LIMIT = 100;
+    private static final int MAX_LIMIT = 1000;
+
+    private final RaftHost host;
+    private final ClusterSurvey survey;
+
+    GroupQueries(RaftHost host, ClusterSurvey survey) {
+        this.host = host;
+        this.survey = survey;
+    }
+
+    /** Validates a group's name, which defaults to that of the host's only group. */
+    static String groupName(RaftHost host, @Nullable String name) {
+        if (name != null) {
+            return ApiException.validated(() -> GroupId.of(name).name());
+        }
+        List<RaftGroup> groups = host.groups();
+        if (groups.size() != 1) {
+            throw ApiException.badRequest(
+                    "this node has " + groups.size() + " groups; specify the group");
+        }
+        return groups.get(0).id().name();
+    }
+
+    static ApiException noSuchGroup(String name) {
+        return ApiException.notDone(
+                404,
+                "NO_SUCH_GROUP",
+                "group " + name + " is not open on any node that responded; check the name",
+                null);
+    }
+
+    CompletableFuture<GroupPage> page(Function<String, @Nullable String> query) {
+        String filter =
+                Objects.requireNonNullElse(query.apply("filter"), "").toLowerCase(Locale.ROOT);
+        String state = Objects.requireNonNullElse(query.apply("state"), "all");
+        Predicate<GroupStatus> inState = inState(state);
+        int offset = number("offset", query.apply("offset"), 0, 0, Integer.MAX_VALUE);
+        int limit = number("limit", query.apply("limit"), DEFAULT_LIMIT, 1, MAX_LIMIT);
+        String node = query.apply("node");
+        if (node != null
+                && !ApiException.validated(() -> NodeId.of(node)).equals(host.identity().node())) {
+            return ask(
+                    node,
+                    PAGE_PATH,
+                    "&state="
+                            + state
+                            + "&offset="
+                            + offset
+                            + "&limit="
+                            + limit
+                            + "&filter="
+                            + URLEncoder.encode(filter, StandardCharsets.UTF_8),
+                    GroupPage.class);
+        }
+        Map<String, GroupStatus> matches = new TreeMap<>();
+        for (RaftGroup group : host.groups()) {
+            String name = group.id().name();
+            GroupStatus status = group.status();
+            if (name.toLowerCase(Locale.ROOT).contains(filter) && inState.test(status)) {
+                matches.put(name, status);
+            }
+        }
+        return CompletableFuture.completedFuture(
+                new GroupPage(
+                        matches.size(),
+                        offset,
+                        matches.entrySet().stream()
+                                .skip(offset)
+                                .limit(limit)
+                                .map(match -> Descriptions.group(match.getKey(), match.getValue()))
+                                .toList()));
+    }
+
+    /** Describes a group. A peer's request is never passed on, so requests cannot loop. */
+    CompletableFuture<GroupDetail> detail(@Nullable String requested, boolean fromPeer) {
+        String name = groupName(host, requested);
+        RaftGroup group = host.group(name);
+        if (fromPeer) {
+            return localDetail(name);
+        }
+        NodeId leader = group == null ? null : group.status().leader();
+        CompletableFuture<List<String>> nodes =
+                leader == null
+                        ? survey.locate(name, group != null)
+                        : CompletableFuture.completedFuture(List.of(leader.toString()));
+        return nodes.thenCompose(
+                found -> {
+                    if (found.isEmpty() || found.get(0).equals(host.identity().node().toString())) {
+                        return localDetail(name);
+                    }
+                    CompletableFuture<GroupDetail> remote =
+                            ask(found.get(0), DETAIL_PATH, "&name=" + name, GroupDetail.class);
+                    // The response names the replica that it describes, so the caller sees the
+                    // fallback.
+                    return group == null
+                            ? remote
+                            : remote.exceptionallyCompose(failure -> localDetail(name));
+                });
+    }
+
+    private CompletableFuture<GroupDetail> localDetail(String name) {
+        RaftGroup group = host.group(name);
+        if (group == null) {
+            throw noSuchGroup(name);
+        }
+        return NodeReporter.reportOrStatus(group)
+                .thenApply(report -> Descriptions.detail(name, report));
+    }
+
+    private <T> CompletableFuture<T> ask(String node, String path, String query, Class<T> type) {
+        return survey.ask(node, path, query, type)
+                .exceptionally(
+                        failure -> {
+                            throw ApiException.notDone(
+                                    502,
+                                    "PEER_UNAVAILABLE",
+                                    "node "
+                                            + node
+                                            + " cannot be asked: "
+                                            + PeerClient.describe(failure),
+                                    null);
+                        });
+    }
+
+    private Predicate<GroupStatus> inState(String state) {
+        return switch (state) {
+            case "all" -> status -> true;
+            case "leader" -> status -> status.role() == Role.LEADER;
+            case "follower" -> status -> status.role() == Role.FOLLOWER;
+            case "problem" -> {
+                Set<NodeId> reachable = new HashSet<>(host.status().connectedPeers());
+                reachable.add(host.identity().node());
+                yield status -> hasProblem(status, reachable);
+            }
+            default ->
+                    throw ApiException.badRequest(
+                            "state must be all, leader, follower or problem: " + state);
+        };
+    }
+
+    private static boolean hasProblem(GroupStatus status, Set<NodeId> reachable) {
+        Configuration configuration = status.configuration();
+        return status.fault() != null
+                || status.diskFull() != null
+                || status.leader() == null
+                || configuration == null
+                || configuration.membership().replicas().stream()
+                        .anyMatch(member -> !reachable.contains(member.node()));
+    }
+
+    private static int number(String name, @Nullable String text, int absent, int min, int max) {
+        if (text == null) {
+            return absent;
+        }
+        long value = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
+        if (value < min || value > max) {
+            throw ApiException.badRequest(
+                    name + " must be a number from " + min + " to " + max + ": " + text);
+        }
+        return (int) value;
+    }
+}

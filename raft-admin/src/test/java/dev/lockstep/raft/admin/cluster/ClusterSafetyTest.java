@@ -1,0 +1,288 @@
+package dev.lockstep.raft.admin.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.admin.api.Activity;
+import dev.lockstep.raft.admin.api.ClusterInfo;
+import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.NodeInfo;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class ClusterSafetyTest {
+    private final Map<String, Map<String, ReplicaState>> hosts = new TreeMap<>();
+    private final Set<String> released = new TreeSet<>();
+    private final Set<String> cutLinks = new TreeSet<>();
+    private Map<String, GroupSafety> earlier = Map.of();
+
+    @Test
+    void verdictsMatchEveryFailureOfEveryJointConfiguration() {
+        int voters = 0b00111;
+        for (int outgoing : new int[] {0, 0b00011, 0b01011, 0b11001, 0b11000, 0b11111}) {
+            for (int up = 1; up < 32; up += 2) {
+                hosts.clear();
+                group("g", members(letters(voters), letters(outgoing), "", ""), letters(up));
+                int fewestFatal = 5;
+                int safe = 0;
+                for (int failed = 0; failed < 32; failed++) {
+                    if (!hasMajority(voters, up & ~failed)
+                            || !hasMajority(outgoing, up & ~failed)) {
+                        fewestFatal = Math.min(fewestFatal, Integer.bitCount(failed));
+                    } else if (Integer.bitCount(failed) == 1) {
+                        safe |= failed & up;
+                    }
+                }
+                assertThat(expect(Math.max(0, fewestFatal - 1), letters(safe)).unavailableGroups())
+                        .isEqualTo(fewestFatal == 0 ? 1 : 0);
+            }
+        }
+    }
+
+    @Test
+    void deadVoterStaysListedAndIsNamedInTheReason() {
+        group("g", voters("abc"), "ab");
+        ClusterInfo info = expect(0, "");
+        assertThat(info.reason())
+                .isEqualTo("group g has 2 of 3 voters healthy and needs 2 (not counted: c)");
+        assertThat(info.nodes()).extracting(ClusterNode::state).containsExactly("UP", "UP", "DOWN");
+    }
+
+    @Test
+    void learnersDoNotCount() {
+        group("g", members("abc", "", "de", ""), "abde");
+        expect(0, "de");
+    }
+
+    @Test
+    void learnerAboutToBePromotedIsNeeded() {
+        group(
+                "g",
+                new Members(0, true, names("a"), List.of(), names("b"), names("b"), List.of()),
+                "ab");
+        expect(0, "");
+    }
+
+    @Test
+    void witnessCountsUnlessCommitsDependOnIt() {
+        Members members = members("abc", "", "", "c");
+        group("g", members, "abc");
+        expect(1, "abc");
+        put("a", "g", new ReplicaState(2, "a", true, members, true, Set.of("b", "c"), Set.of()));
+        assertThat(expect(0, "").reason()).contains("witness");
+    }
+
+    @Test
+    void laggingVoterDoesNotCount() {
+        group("g", voters("abc"), "abc");
+        put("a", "g", state(2, "a", true, voters("abc"), "b"));
+        expect(0, "c");
+    }
+
+    @Test
+    void votersOwnReportOverridesAQuiescentLeadersView() {
+        group("g", voters("abc"), "abc");
+        put("c", "g", state(2, "a", false, voters("abc"), "")); // halted
+        expect(0, "c");
+        put("c", "g", state(0, null, false, null, "")); // wiped
+        expect(0, "c");
+        hosts.get("c").clear(); // closed
+        expect(0, "c");
+        hosts.remove("c"); // frozen
+        expect(0, "");
+    }
+
+    @Test
+    void staleLeaderIsIgnored() {
+        group("g", voters("abc"), "abc");
+        put("c", "g", state(3, null, false, voters("abc"), ""));
+        assertThat(expect(0, "").unavailableGroups()).isOne();
+        put("c", "g", state(3, "c", true, voters("abc"), "b"));
+        put("b", "g", state(3, "c", true, voters("abc"), ""));
+        expect(0, "a");
+    }
+
+    @Test
+    void removedNodesOutdatedViewIsIgnored() {
+        group("g", voters("abc"), "abc");
+        put("d", "g", state(9, null, false, voters("ade"), ""));
+        assertThat(expect(1, "abcd").nodes()).hasSize(4);
+    }
+
+    @Test
+    void uncommittedConfigurationMayBeRolledBack() {
+        group(
+                "g",
+                new Members(0, false, names("abc"), List.of(), List.of(), List.of(), List.of()),
+                "abcd");
+        expect(0, "");
+    }
+
+    @Test
+    void leaderIsNeededIfFollowersCannotReachEachOther() {
+        group("g", voters("abc"), "abc");
+        cutLinks.add("bc");
+        expect(0, "c");
+    }
+
+    @Test
+    void groupOnOtherNodesCountsEvenAfterTheyFail() {
+        group("g", voters("abc"), "abc");
+        group("other", voters("de"), "de");
+        assertThat(expect(0, "abc").reason()).startsWith("group other");
+        hosts.keySet().removeAll(names("de"));
+        assertThat(expect(0, "abc").unavailableGroups()).isOne();
+        hosts.put("d", Map.of()); // back, with the group deleted
+        expect(1, "abcd");
+    }
+
+    @Test
+    void nodeWithoutEndpointCountsOnlyWhileItsLeaderHearsFromIt() {
+        group("g", voters("abc"), "abc");
+        hosts.remove("c");
+        released.add("c");
+        assertThat(expect(0, "ab").reason()).contains("c cannot be asked");
+        put(
+                "a",
+                "g",
+                new ReplicaState(2, "a", true, voters("abc"), false, Set.of("b", "c"), Set.of()));
+        expect(0, "");
+    }
+
+    @Test
+    void oneGroupAmongTenThousandDecidesAndTheResponseStaysSmall() {
+        Members members = voters("abc");
+        group("g", members, "abc");
+        for (Map<String, ReplicaState> host : hosts.values()) {
+            for (int i = 1; i < 10_000; i++) {
+                host.put("g" + i, host.get("g"));
+            }
+        }
+        put("b", "g7777", state(2, "a", false, members, ""));
+        ClusterInfo info = expect(0, "b");
+        assertThat(info.groups()).isEqualTo(10_000);
+        assertThat(info.toString()).contains("g7777").hasSizeLessThan(3000);
+    }
+
+    private ClusterInfo expect(int tolerated, String safeToStop) {
+        Map<String, NodeReport> reports = new TreeMap<>();
+        hosts.forEach(
+                (node, groups) -> {
+                    List<String> peers =
+                            Stream.concat(hosts.keySet().stream(), released.stream())
+                                    .filter(
+                                            peer ->
+                                                    !peer.equals(node)
+                                                            && !cutLinks.contains(node + peer))
+                                    .toList();
+                    NodeInfo info =
+                            new NodeInfo(
+                                    "test",
+                                    node,
+                                    1,
+                                    true,
+                                    true,
+                                    List.of(),
+                                    false,
+                                    "WRITABLE",
+                                    groups.size(),
+                                    0,
+                                    0,
+                                    null,
+                                    peers,
+                                    new Activity(0, 0, 0, null, null),
+                                    List.of(),
+                                    List.of(),
+                                    List.of());
+                    reports.put(
+                            node,
+                            new NodeReport(
+                                    info,
+                                    groups.entrySet().stream()
+                                            .map(
+                                                    group ->
+                                                            new NodeReport.Replicas(
+                                                                    group.getValue(),
+                                                                    List.of(group.getKey())))
+                                            .toList(),
+                                    Map.of()));
+                });
+        ClusterSafety safety =
+                new ClusterSafety(reports, node -> released.contains(node) ? null : node, earlier);
+        earlier = safety.groups();
+        ClusterInfo info = safety.describe("test", "a", Map.of());
+        assertThat(info.failuresTolerated()).as(info.reason()).isEqualTo(tolerated);
+        assertThat(
+                        info.nodes().stream()
+                                .filter(ClusterNode::safeToStop)
+                                .map(ClusterNode::node)
+                                .toList())
+                .as(info.reason())
+                .isEqualTo(names(safeToStop));
+        assertThat(info.nodes()).noneMatch(node -> node.reason().isEmpty());
+        return info;
+    }
+
+    /** Adds healthy replicas. Each letter is a node, and the first one leads. */
+    private void group(String name, Members members, String up) {
+        for (String node : names(up)) {
+            put(
+                    node,
+                    name,
+                    state(
+                            2,
+                            up.substring(0, 1),
+                            true,
+                            members,
+                            up.startsWith(node) ? up.substring(1) : ""));
+        }
+    }
+
+    private void put(String node, String group, ReplicaState state) {
+        hosts.computeIfAbsent(node, unused -> new HashMap<>()).put(group, state);
+    }
+
+    private static ReplicaState state(
+            long term, String leader, boolean healthy, Members members, String caughtUp) {
+        Set<String> peers = Set.copyOf(names(caughtUp));
+        return new ReplicaState(term, leader, healthy, members, false, peers, peers);
+    }
+
+    private static Members voters(String voters) {
+        return members(voters, "", "", "");
+    }
+
+    private static Members members(
+            String voters, String outgoing, String learners, String witnesses) {
+        return new Members(
+                0,
+                true,
+                names(voters),
+                names(outgoing),
+                names(learners),
+                List.of(),
+                names(witnesses));
+    }
+
+    private static List<String> names(String letters) {
+        return letters.chars().mapToObj(Character::toString).toList();
+    }
+
+    private static String letters(int bits) {
+        return String.join(
+                "",
+                names("abcde").stream()
+                        .filter(node -> (bits & (1 << (node.charAt(0) - 'a'))) != 0)
+                        .toList());
+    }
+
+    private static boolean hasMajority(int voters, int up) {
+        return voters == 0 || 2 * Integer.bitCount(voters & up) > Integer.bitCount(voters);
+    }
+}
