@@ -1,6 +1,7 @@
 package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
 import java.util.Optional;
@@ -65,6 +66,23 @@ record GroupView(GroupDetail detail) {
         return !isWitness(preferred) && peer(preferred).filter(PeerInfo::caughtUp).isPresent()
                 ? preferred
                 : detail.status().node();
+    }
+
+    /** Returns whether a replica, in a later report, is empty or lacks what it has acknowledged. */
+    boolean lacksData(GroupInfo replica) {
+        return replica.lastIndex()
+                < Math.max(1, peer(replica.node()).map(PeerInfo::match).orElse(0L));
+    }
+
+    /** Returns whether a replica, in a later report, is the one that the leader replicates to. */
+    boolean takesPart(GroupInfo replica) {
+        boolean installing =
+                detail.snapshotTransfers().stream()
+                        .anyMatch(
+                                each ->
+                                        each.to().equals(replica.node())
+                                                && each.transferredBytes() > 0);
+        return replica.leader() != null && (installing || !lacksData(replica));
     }
 
     static String role(Members members, String node) {

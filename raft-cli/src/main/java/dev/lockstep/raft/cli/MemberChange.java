@@ -51,12 +51,11 @@ final class MemberChange {
                                         + GroupView.role(members, node)
                                         + "; remove it before you add it in another role");
                     }
-                    if (view.isVoter(node)
-                            && ownReport(node).filter(own -> own.members() == null).isPresent()) {
+                    if (view.isVoter(node) && ownReport(node).filter(view::lacksData).isPresent()) {
                         throw new CommandException(
                                 Exit.REFUSED,
                                 node
-                                        + " is a member but has no data; run 'lockstep members replace "
+                                        + " is a member but has lost data; run 'lockstep members replace "
                                         + node
                                         + "'");
                     }
@@ -87,19 +86,7 @@ final class MemberChange {
                     // part.
                     boolean admitted =
                             !view.isDown(node)
-                                    && ownReport(node)
-                                            .filter(
-                                                    own ->
-                                                            own.leader() != null
-                                                                    && (own.members() != null
-                                                                            || view.peer(node)
-                                                                                    .filter(
-                                                                                            peer ->
-                                                                                                    peer.stage()
-                                                                                                            .equals(
-                                                                                                                    "SNAPSHOT"))
-                                                                                    .isPresent()))
-                                            .isPresent();
+                                    && ownReport(node).filter(view::takesPart).isPresent();
                     return admitted ? List.of() : step(Action.REPLACE, node);
                 });
     }

@@ -1,0 +1,178 @@
+package dev.lockstep.raft.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the command against real hosts. */
+@Tag("slow")
+class ClusterCommandsTest {
+    private final Map<String, String> peers = new TreeMap<>();
+    private final Map<String, RaftHost> hosts = new TreeMap<>();
+    private final Map<String, ApiServer> servers = new TreeMap<>();
+    private final Map<String, String> environment =
+            new HashMap<>(Map.of("LOCKSTEPCTL_TOKEN", TOKEN));
+    private static final String TOKEN = "a-long-enough-test-token";
+    @TempDir Path directory;
+
+    @AfterEach
+    void stopAll() throws IOException {
+        for (String node : List.copyOf(hosts.keySet())) {
+            stop(node);
+        }
+    }
+
+    @Test
+    void membershipChangesAreSafeAndRepeatable() throws IOException {
+        startThree("g");
+        run("status").prints("healthy", "survives 1 more failure");
+        start("n4", "g");
+        changesOnce("members add n4 --learner", "n4 is a learner");
+        changesOnce("members promote n4", "n4 is a voter");
+        changesOnce("members remove n4", "n4 is not a member");
+        stop("n4");
+
+        run("transfer n2").prints("n2 is the leader");
+        stop("n3");
+        start("n3", "g"); // with an empty directory
+        run("status").fails(1, "n3 is not");
+        run("members add n3").fails(3, "members replace n3");
+        changesOnce("members replace n3", "n3 is a voter");
+
+        stop("n1");
+        run("status").fails(1, "n1 is");
+        run("status --safe-to-stop n2").fails(1, "n2 is not safe to stop");
+        run("members remove n3").fails(3, "quorum");
+        start("n5", "g");
+        run("members replace typo n5").fails(3, "typo is not a member");
+        changesOnce("members replace n1 n5", "Voters: n2, n3, n5");
+        run("status --wait --safe-to-stop n2").prints("n2 is safe to stop");
+    }
+
+    @Test
+    void commandsCoverAllGroups() throws IOException {
+        startThree("a", "b", "c");
+        run("snapshot").fails(2, "3 groups", "--all-groups");
+        run("snapshot -g absent").fails(3, "absent");
+        run("snapshot --all-groups --node n3").prints("a: n3", "c: n3");
+        run("transfer n2 --all-groups").prints("a: n2", "c: n2");
+        run("balance").prints("2 leaderships moved");
+        assertThat(run("--json members list --all-groups").json().getAsJsonArray("groups"))
+                .hasSize(3);
+
+        Path backups = directory.resolve("backups");
+        run("backup --all-groups --compress", backups).prints("a: saved", "c: saved");
+        run("backup --all-groups", backups).fails(3, "already exists");
+        Path restored = directory.resolve("restored");
+        run(
+                        "storage restore --yes --cluster new --node m1 --into",
+                        restored,
+                        backups.resolve("b.backup"))
+                .prints("m1");
+        run("storage inspect", restored).prints("m1");
+
+        environment.put("LOCKSTEPCTL_TOKEN", "wrong");
+        run("drain n1").fails(5, "rejected");
+    }
+
+    private void changesOnce(String command, String result) {
+        assertThat(run(command).prints(result).out()).doesNotContain("nothing changed");
+        run(command).prints(result, "nothing changed");
+    }
+
+    private Run run(String words, Object... more) {
+        return Run.of(environment, "--timeout 20s " + words, more);
+    }
+
+    private void startThree(String... groups) throws IOException {
+        List<String> nodes = List.of("n1", "n2", "n3");
+        for (String node : nodes) {
+            reserve(node);
+        }
+        for (String node : nodes) {
+            start(node, groups);
+        }
+        environment.put(
+                "LOCKSTEPCTL_ENDPOINTS", servers.get("n1").url() + "," + servers.get("n2").url());
+        run("status --wait").prints("healthy");
+    }
+
+    private void reserve(String node) throws IOException {
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            peers.putIfAbsent(node, node + "=127.0.0.1:" + free.getLocalPort());
+        }
+    }
+
+    private void start(String node, String... groups) throws IOException {
+        reserve(node);
+        RaftHost host =
+                RaftHost.builder()
+                        .cluster("test")
+                        .node(node)
+                        .peers(String.join(",", peers.values()))
+                        .options(
+                                RaftOptions.defaults()
+                                        .with()
+                                        .electionTimeout(Duration.ofMillis(500))
+                                        .build())
+                        .storage(
+                                FileStorage.in(Files.createTempDirectory(directory, node))
+                                        .withSegmentBytes(1 << 20))
+                        .transport(NettyTransport.plaintext())
+                        .start();
+        hosts.put(node, host);
+        for (String group : groups) {
+            host.open(group, Stream.of("n1", "n2", "n3").map(NodeId::of).toList(), new Stateless());
+        }
+        servers.put(node, new ApiServer(host, TOKEN));
+    }
+
+    private void stop(String node) throws IOException {
+        servers.remove(node).close();
+        hosts.remove(node).close(Duration.ofSeconds(5));
+    }
+
+    private static final class Stateless implements StateMachine {
+        @Override
+        public Payload apply(Command command) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
+    }
+}
