@@ -247,28 +247,34 @@ class AdminApiTest {
     }
 
     /** Serves the other nodes until the socket is closed. */
-    private static Void serve(Node node) throws IOException {
+    private Void serve(Node node) throws IOException {
         while (true) {
-            try (Socket socket = node.socket().accept()) {
-                List<String> head =
-                        new BufferedReader(
-                                        new InputStreamReader(
-                                                socket.getInputStream(), StandardCharsets.UTF_8))
-                                .lines()
-                                .takeWhile(line -> !line.isEmpty())
-                                .toList();
-                if (!head.isEmpty()) {
-                    AdminApi.Reply reply = get(node, head.get(0).split(" ", -1)[1]);
-                    socket.getOutputStream()
-                            .write(
-                                    ("HTTP/1.1 "
-                                                    + reply.status()
-                                                    + " -\r\n\r\n"
-                                                    + new Gson().toJson(reply.body()))
-                                            .getBytes(StandardCharsets.UTF_8));
-                }
+            Socket socket = node.socket().accept();
+            var unused = servers.submit(() -> respond(node, socket));
+        }
+    }
+
+    private static Void respond(Node node, Socket socket) throws IOException {
+        try (socket) {
+            List<String> head =
+                    new BufferedReader(
+                                    new InputStreamReader(
+                                            socket.getInputStream(), StandardCharsets.UTF_8))
+                            .lines()
+                            .takeWhile(line -> !line.isEmpty())
+                            .toList();
+            if (!head.isEmpty()) {
+                AdminApi.Reply reply = get(node, head.get(0).split(" ", -1)[1]);
+                socket.getOutputStream()
+                        .write(
+                                ("HTTP/1.1 "
+                                                + reply.status()
+                                                + " -\r\n\r\n"
+                                                + new Gson().toJson(reply.body()))
+                                        .getBytes(StandardCharsets.UTF_8));
             }
         }
+        return null;
     }
 
     private static ServerSocket listen() throws IOException {
