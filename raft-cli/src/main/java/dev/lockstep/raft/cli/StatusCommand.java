@@ -116,7 +116,7 @@ final class StatusCommand implements Callable<Integer> {
             return node.state().equals("DOWN") ? "down" : "not reporting";
         }
         return info.live() && info.ready() && info.groups() >= node.voterIn() + node.learnerIn()
-                ? "ready"
+                ? (node.error() == null ? "ready" : "degraded")
                 : "not ready";
     }
 
@@ -190,7 +190,8 @@ final class StatusCommand implements Callable<Integer> {
             return Stream.ofNullable(node.error()).toList();
         }
         return Stream.concat(
-                        info.problems().stream().limit(3),
+                        Stream.concat(
+                                info.problems().stream().limit(3), Stream.ofNullable(node.error())),
                         info.faults().stream()
                                 .filter(FaultInfo::active)
                                 .map(

@@ -152,7 +152,7 @@ final class ClusterSafety {
                 endpoint,
                 report != null ? "UP" : connected.contains(node) ? "CONNECTED" : "DOWN",
                 report != null
-                        ? null
+                        ? whyNotCounted(node)
                         : errors.getOrDefault(
                                 node,
                                 endpoint == null
@@ -167,6 +167,21 @@ final class ClusterSafety {
                         .max()
                         .orElse(0),
                 report == null ? null : report.info());
+    }
+
+    /** A node reports itself ready before its leader and the other voters confirm that. */
+    private @Nullable String whyNotCounted(String node) {
+        for (Map.Entry<String, GroupSafety> entry : groups.entrySet()) {
+            GroupSafety group = entry.getValue();
+            if (group.tolerated() != GroupSafety.UNAVAILABLE
+                    && group.voters().contains(node)
+                    && !group.counted().contains(node)) {
+                return "group "
+                        + entry.getKey()
+                        + " cannot rely on it: it lags, is unhealthy or cannot reach a voter";
+            }
+        }
+        return null;
     }
 
     private static String explain(Map.Entry<String, GroupSafety> group) {

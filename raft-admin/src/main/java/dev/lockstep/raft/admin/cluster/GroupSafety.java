@@ -16,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param tolerated how many more nodes can fail, or {@link #UNAVAILABLE}
  * @param needed the nodes that are not safe to stop
  * @param reason the explanation, as a predicate of the group
+ * @param counted the voters that are confirmed to be healthy
  */
 record GroupSafety(
         int tolerated,
         Set<String> needed,
         String reason,
         Set<String> voters,
-        List<String> learners) {
+        List<String> learners,
+        Set<String> counted) {
     static final int UNAVAILABLE = -1;
 
     /**
@@ -78,7 +80,12 @@ record GroupSafety(
                                     ? "commits with a witness, so recent writes are on too few full replicas"
                                     : "has an uncommitted membership change";
             return new GroupSafety(
-                    spare < 0 ? UNAVAILABLE : 0, needed, reason, voters, members.learners());
+                    spare < 0 ? UNAVAILABLE : 0,
+                    needed,
+                    reason,
+                    voters,
+                    members.learners(),
+                    healthy);
         }
         for (String voter : healthy) {
             Set<String> rest = new TreeSet<>(healthy);
@@ -93,13 +100,13 @@ record GroupSafety(
             needed.addAll(promoted);
             reason += "; it is about to promote " + String.join(", ", promoted);
         }
-        return new GroupSafety(spare, needed, reason, voters, members.learners());
+        return new GroupSafety(spare, needed, reason, voters, members.learners(), healthy);
     }
 
     /** Returns the verdict on a known group that no node reports any longer. */
     static GroupSafety unreported(Set<String> voters) {
         return new GroupSafety(
-                UNAVAILABLE, voters, "has no replica that responds", voters, List.of());
+                UNAVAILABLE, voters, "has no replica that responds", voters, List.of(), Set.of());
     }
 
     /** Returns the node that reports itself as the leader, unless a later term is known. */
@@ -140,7 +147,8 @@ record GroupSafety(
                 needed,
                 "has no leader, or its leader cannot be asked",
                 voters,
-                List.copyOf(learners));
+                List.copyOf(learners),
+                Set.of());
     }
 
     private static boolean linked(Map<String, List<String>> links, String one, String other) {

@@ -55,6 +55,17 @@ class ClusterSafetyTest {
     }
 
     @Test
+    void readyVoterThatIsNotCountedHasAnError() {
+        group("g", voters("abc"), "abc");
+        assertThat(expect(1, "abc").nodes()).allMatch(node -> node.error() == null);
+        cutLinks.add("bc");
+        assertThat(expect(0, "c").nodes())
+                .filteredOn(node -> node.error() != null)
+                .extracting(ClusterNode::node)
+                .containsExactly("c");
+    }
+
+    @Test
     void learnersDoNotCount() {
         group("g", members("abc", "", "de", ""), "abde");
         expect(0, "de");
