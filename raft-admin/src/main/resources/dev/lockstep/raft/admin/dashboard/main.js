@@ -1,0 +1,81 @@
+// Polls the node that served the page, and says when the page is no longer current.
+import { get } from './api.js';
+import { addSample, showCharts } from './charts.js';
+import { refreshDetail } from './detail.js';
+import { byId, notice, show } from './dom.js';
+import { showEvents } from './events.js';
+import { nodeLink, time } from './format.js';
+import { bindGroupControls, refreshGroups } from './groups.js';
+import { showNodes } from './nodes.js';
+
+const POLL_MILLIS = 1000;
+const STALE_MILLIS = 6000;
+
+/** @type {import('./api.js').ClusterInfo | undefined} */
+let cluster;
+let updatedAt = 0;
+let failure = '';
+let paused = false;
+
+async function poll() {
+  if (!paused && !document.hidden) {
+    try {
+      await refresh();
+    } catch (error) {
+      failure = error.message;
+    }
+  }
+  showFreshness();
+  setTimeout(poll, POLL_MILLIS);
+}
+
+async function refresh() {
+  const response = await get('cluster');
+  if (paused) return;
+  cluster = response;
+  show('cluster', cluster.cluster);
+  showNodes(cluster);
+  showEvents(cluster);
+  addSample(cluster);
+  showCharts();
+  updatedAt = Date.now();
+  failure = '';
+  showFreshness();
+  await Promise.all([refreshGroups(cluster), refreshDetail()]);
+}
+
+function showFreshness() {
+  const warnings = describeStaleness();
+  show('connection', ...warnings);
+  document.body.classList.toggle('stale', warnings.length > 0 && !paused);
+  if (cluster) {
+    show('updated', `Seen from ${cluster.node} · updated ${time(updatedAt)}`);
+    document.title = `${cluster.cluster} · Lockstep`;
+  }
+}
+
+function describeStaleness() {
+  if (!cluster) return failure ? [notice('bad', 'Cannot load the cluster', `Retrying (${failure}).`)] : [];
+  const age = `The data below is from ${time(updatedAt)}.`;
+  if (paused) return [notice('plain', 'Paused', age)];
+  if (failure) {
+    const others = cluster.nodes.filter(({ node }) => node !== cluster.node).map(nodeLink)
+      .filter(link => link instanceof Element);
+    return [notice('bad', `Node ${cluster.node} is not responding`, `${age} Retrying (${failure}).`,
+      ...(others.length ? [' The cluster may still be available. Try another node:', ...others] : []))];
+  }
+  const stale = Date.now() - updatedAt > STALE_MILLIS;
+  return stale ? [notice('warn', 'The data is stale', `${age} Waiting for node ${cluster.node}.`)] : [];
+}
+
+byId('pause').addEventListener('click', () => {
+  paused = !paused;
+  show('pause', paused ? 'Resume' : 'Pause');
+  showFreshness();
+});
+addEventListener('hashchange', refreshDetail);
+addEventListener('resize', showCharts);
+bindGroupControls();
+// A request that hangs must not keep old data looking current.
+setInterval(showFreshness, POLL_MILLIS);
+poll();
