@@ -3,7 +3,7 @@ package dev.lockstep.raft.admin.api;
 import java.util.List;
 
 /**
- * A page of one node's groups, sorted by name.
+ * A page of one node's groups, by default sorted by name.
  *
  * @param total the number of groups that match the filters
  * @param offset the position of the first group of this page

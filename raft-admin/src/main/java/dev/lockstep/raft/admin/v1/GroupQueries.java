@@ -15,6 +15,7 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -68,6 +69,8 @@ final class GroupQueries {
                 Objects.requireNonNullElse(query.apply("filter"), "").toLowerCase(Locale.ROOT);
         String state = Objects.requireNonNullElse(query.apply("state"), "all");
         Predicate<GroupStatus> inState = inState(state);
+        String order = Objects.requireNonNullElse(query.apply("order"), "name");
+        Comparator<GroupStatus> ranking = ranking(order);
         int offset = number("offset", query.apply("offset"), 0, 0, Integer.MAX_VALUE);
         int limit = number("limit", query.apply("limit"), DEFAULT_LIMIT, 1, MAX_LIMIT);
         String node = query.apply("node");
@@ -78,6 +81,8 @@ final class GroupQueries {
                     PAGE_PATH,
                     "&state="
                             + state
+                            + "&order="
+                            + order
                             + "&offset="
                             + offset
                             + "&limit="
@@ -99,6 +104,7 @@ final class GroupQueries {
                         matches.size(),
                         offset,
                         matches.entrySet().stream()
+                                .sorted(Map.Entry.comparingByValue(ranking))
                                 .skip(offset)
                                 .limit(limit)
                                 .map(match -> Descriptions.group(match.getKey(), match.getValue()))
@@ -154,6 +160,18 @@ final class GroupQueries {
                                             + PeerClient.describe(failure),
                                     null);
                         });
+    }
+
+    /** Groups of equal rank stay sorted by name. */
+    private Comparator<GroupStatus> ranking(String order) {
+        return switch (order) {
+            case "name" -> Comparator.comparingInt(unused -> 0);
+            case "problems" ->
+                    Comparator.comparing((GroupStatus status) -> status.fault() == null)
+                            .thenComparing(status -> status.leader() != null)
+                            .thenComparing(inState("problem").negate()::test);
+            default -> throw ApiException.badRequest("order must be name or problems: " + order);
+        };
     }
 
     private Predicate<GroupStatus> inState(String state) {

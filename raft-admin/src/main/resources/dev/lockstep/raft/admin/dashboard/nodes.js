@@ -34,13 +34,14 @@ function verdict({ groups, unavailableGroups, failuresTolerated, nodes }) {
 }
 
 /** @type {(node: ClusterNode) => Condition} */
-function state({ state, info }) {
+function state({ state, error, info }) {
   if (!info) return state === 'DOWN' ? ['bad', 'Down'] : ['warn', 'No report'];
   if (info.disk !== 'WRITABLE') return ['bad', words(`DISK_${info.disk}`)];
   if (!info.live) return ['bad', 'Failing'];
   if (info.faults.some(fault => fault.active)) return ['bad', 'Fault'];
   if (info.draining) return ['plain', 'Draining'];
-  return info.ready ? ['good', 'Ready'] : ['warn', 'Not ready'];
+  if (!info.ready) return ['warn', 'Not ready'];
+  return error ? ['warn', 'Degraded'] : ['good', 'Ready'];
 }
 
 /** @param {ClusterNode} node */
