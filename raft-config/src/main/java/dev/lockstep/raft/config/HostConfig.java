@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.storage.FileStorage;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A host's configuration: identity, options, threads, storage, transport and TLS. Immutable.
@@ -35,6 +37,7 @@ public final class HostConfig {
     private final Map<String, RaftOptions> groups = new TreeMap<>();
     private final FileStorage storage;
     private final TransportConfig transport;
+    private final @Nullable AutopilotOptions autopilot;
 
     HostConfig(Settings settings, Map<String, Map<String, Setting>> groupSettings) {
         this.settings = settings;
@@ -48,6 +51,7 @@ public final class HostConfig {
                         groups.put(group, readOptions(settings.overriddenBy(overrides))));
         storage = settings.apply(Keys.STORAGE, FileStorage.in(directory));
         transport = TransportConfig.read(settings, peers);
+        autopilot = readAutopilot(settings);
         settings.apply(Keys.THREADS, RaftHost.builder()); // reports invalid values at load time
         ClientConfig.server(settings);
     }
@@ -70,6 +74,9 @@ public final class HostConfig {
         // Named groups are checked by start(). The lookup covers other spellings of their names.
         groups.forEach(builder::groupOptions);
         builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
+        if (autopilot != null) {
+            builder.autopilot(autopilot);
+        }
         return settings.apply(Keys.THREADS, builder);
     }
 
@@ -127,6 +134,18 @@ public final class HostConfig {
     /** Returns the TLS options, or empty for plaintext. */
     public Optional<TlsOptions> tls() {
         return Optional.ofNullable(transport.tls());
+    }
+
+    private static @Nullable AutopilotOptions readAutopilot(Settings settings) {
+        AutopilotOptions options = settings.apply(Keys.AUTOPILOT, AutopilotOptions.defaults());
+        for (Keys.Key<?> key : Keys.AUTOPILOT) {
+            if (settings.has(key.name()) && !settings.has("autopilot.enabled")) {
+                throw new IllegalArgumentException(
+                        settings.require(key.name())
+                                + " has no effect by itself; set autopilot.enabled to true or false");
+            }
+        }
+        return settings.get("autopilot.enabled", Values::bool, false) ? options : null;
     }
 
     private static RaftOptions readOptions(Settings settings) {

@@ -11,6 +11,7 @@ import static dev.lockstep.raft.config.Values.longBytes;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyOptions;
@@ -63,6 +64,14 @@ final class Keys {
                     key("core-threads", (b, v) -> b.coreThreads(integer(v))),
                     key("apply-threads", (b, v) -> b.applyThreads(integer(v))),
                     key("stall-timeout", (b, v) -> b.stallTimeout(duration(v))));
+
+    static final List<Key<AutopilotOptions>> AUTOPILOT =
+            List.of(
+                    key("autopilot.dead-after", (b, v) -> b.withDeadAfter(duration(v))),
+                    key("autopilot.stable-after", (b, v) -> b.withStableAfter(duration(v))),
+                    key("autopilot.min-voters", (b, v) -> b.withMinVoters(integer(v))),
+                    key("autopilot.standbys", (b, v) -> b.withStandbys(list(v))),
+                    key("autopilot.never-promote", (b, v) -> b.withNeverPromote(list(v))));
 
     static final List<Key<FileStorage>> STORAGE =
             List.of(
@@ -149,6 +158,7 @@ final class Keys {
                     "cluster",
                     "node",
                     "peers",
+                    "autopilot.enabled",
                     "storage.directory",
                     "transport.min-backoff",
                     "transport.max-backoff",
@@ -166,6 +176,7 @@ final class Keys {
                             OTHER,
                             names(RAFT),
                             names(THREADS),
+                            names(AUTOPILOT),
                             names(STORAGE),
                             names(TRANSPORT),
                             names(TLS),

@@ -338,6 +338,11 @@ public final class RaftCore {
                 : List.of();
     }
 
+    /** Returns the non-member that this leader has heard from on a node since a time, or null. */
+    public @Nullable ReplicaId nonMemberOn(NodeId node, long sinceNanos) {
+        return state.nonMembers.on(node, state.configurations.membership(), sinceNanos);
+    }
+
     /** Returns whether a leadership transfer is in progress, so that another would be refused. */
     public boolean isTransferring() {
         return roles.current() instanceof Leader leading

@@ -225,7 +225,8 @@ public final class RaftHost implements AutoCloseable {
      *
      * <p>This method never bootstraps a group and never replaces a member: use {@link
      * RaftGroup#changeMembers} to replace a node that lost its directory. A removed node that calls
-     * this method joins again.
+     * this method joins again. A {@linkplain AutopilotOptions#withStandbys listed standby} stays a
+     * learner.
      *
      * @param group the group's name
      * @param machine a state machine in its initial state, used by this replica only
@@ -375,6 +376,7 @@ public final class RaftHost implements AutoCloseable {
         private @Nullable Workers workers;
         private @Nullable Executor callbacks;
         private @Nullable Long seed;
+        private @Nullable AutopilotOptions autopilot;
         private int coreThreads = Runtime.getRuntime().availableProcessors();
         private int applyThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
 
@@ -485,6 +487,12 @@ public final class RaftHost implements AutoCloseable {
          */
         public Builder groupOptions(Function<String, @Nullable RaftOptions> lookup) {
             optionsLookup = Objects.requireNonNull(lookup, "lookup");
+            return this;
+        }
+
+        /** Enables the autopilot for all groups of this host. Default: off. */
+        public Builder autopilot(AutopilotOptions options) {
+            autopilot = Objects.requireNonNull(options, "options");
             return this;
         }
 
@@ -608,7 +616,11 @@ public final class RaftHost implements AutoCloseable {
             checkPeers(self);
             GroupOptions checked =
                     new GroupOptions(
-                            options, groupOptions, optionsLookup, hostTransport.maxMessageBytes());
+                            options,
+                            groupOptions,
+                            optionsLookup,
+                            hostTransport.maxMessageBytes(),
+                            autopilot == null ? null : autopilot.rules);
             LogStore store = hostStorage.open(clusterId, self);
             try {
                 Workers hostWorkers = workers == null ? new Threads(self) : workers;

@@ -8,13 +8,14 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Requests that the local replica be added as a voter, retrying until a leader confirms that it is
- * a member.
+ * Requests that the local replica be added to its group, retrying until a leader confirms that it
+ * is a member.
  */
 final class GroupJoiner {
     private static final Logger LOG = Loggers.of(GroupJoiner.class);
@@ -23,10 +24,12 @@ final class GroupJoiner {
     private final NodeId node;
     private final MembershipChange change;
 
-    GroupJoiner(GroupHandle group, NodeId node) {
+    GroupJoiner(GroupHandle group, NodeId node, MembershipChange.Action action) {
         this.group = group;
         this.node = node;
-        this.change = MembershipChange.builder().join(node.value()).build();
+        this.change =
+                new MembershipChange(
+                        List.of(new MembershipChange.Step(action, node)), MembershipChange.ANY);
     }
 
     void request() {

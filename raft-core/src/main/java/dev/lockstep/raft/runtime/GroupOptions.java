@@ -1,7 +1,10 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -15,24 +18,50 @@ public final class GroupOptions {
     private final Map<GroupId, RaftOptions> named;
     private final Function<String, @Nullable RaftOptions> lookup;
     private final long maxMessageBytes;
+    private final @Nullable AutopilotRules autopilot;
 
     /**
      * Checks the options of the host and of the named groups.
      *
      * @param lookup consulted for groups that are not in {@code named}
      * @param maxMessageBytes the transport's limit
+     * @param autopilot null if the autopilot is off
      */
     public GroupOptions(
             RaftOptions host,
             Map<GroupId, RaftOptions> named,
             Function<String, @Nullable RaftOptions> lookup,
-            long maxMessageBytes) {
+            long maxMessageBytes,
+            @Nullable AutopilotRules autopilot) {
+        this.autopilot = autopilot;
         this.host = host;
         this.named = Map.copyOf(named);
         this.lookup = lookup;
         this.maxMessageBytes = maxMessageBytes;
         checkMessageSize("", host);
         named.forEach(this::check);
+    }
+
+    @Nullable AutopilotRules autopilot() {
+        return autopilot;
+    }
+
+    boolean isStandby(NodeId node) {
+        return autopilot != null && autopilot.standbys().contains(node);
+    }
+
+    /** Returns the nodes that bootstrap a group: the given ones without the listed standbys. */
+    List<NodeId> initialVoters(GroupId group, List<NodeId> nodes) {
+        List<NodeId> voters = nodes.stream().filter(node -> !isStandby(node)).toList();
+        if (voters.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "group "
+                            + group
+                            + " was not opened: its initial voters "
+                            + nodes
+                            + " are all autopilot standbys; name a node that is not a standby");
+        }
+        return voters;
     }
 
     RaftOptions host() {

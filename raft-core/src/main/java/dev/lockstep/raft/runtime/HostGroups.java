@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
@@ -10,6 +12,7 @@ import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.HostFailure;
+import dev.lockstep.raft.runtime.replica.AutopilotDriver;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.request.PendingBytes;
@@ -102,7 +105,9 @@ public final class HostGroups {
         NodeId self = store.identity().node();
         List<NodeId> others = nodes.stream().filter(node -> !node.equals(self)).toList();
         GroupHandle handle = open(group, others, machine);
-        new GroupJoiner(handle, self).request();
+        if (!options.isStandby(self)) {
+            new GroupJoiner(handle, self, MembershipChange.Action.JOIN).request();
+        }
         return handle;
     }
 
@@ -132,6 +137,7 @@ public final class HostGroups {
                             + ": "
                             + founders);
         }
+        List<NodeId> voters = options.initialVoters(group, founders);
         RaftOptions groupOptions = options.of(group);
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
@@ -170,8 +176,19 @@ public final class HostGroups {
             open.put(group.key(), handle);
         }
         first.metrics().groupOpened(group);
-        opener.add(new Request(group, founders, nodes, machine, handle, assignment.snapshot, seed));
+        attachAutopilot(handle);
+        opener.add(new Request(group, voters, nodes, machine, handle, assignment.snapshot, seed));
         return handle;
+    }
+
+    private void attachAutopilot(GroupHandle handle) {
+        AutopilotRules rules = options.autopilot();
+        if (rules != null) {
+            GroupJoiner standby =
+                    new GroupJoiner(
+                            handle, store.identity().node(), MembershipChange.Action.ADD_LEARNER);
+            AutopilotDriver.attach(handle, rules, standby::request);
+        }
     }
 
     /** Returns the stored replicas that are not open, sorted by group. */

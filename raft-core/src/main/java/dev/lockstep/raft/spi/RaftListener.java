@@ -110,6 +110,19 @@ public interface RaftListener {
     default void hostSuspected(NodeId host, int wokenReplicas) {}
 
     /**
+     * Called on the leader when a member has not responded for three election timeouts, if the
+     * autopilot is enabled. Each leader starts by assuming that all members are reachable, so
+     * discard these reports on {@link #leadershipLost}.
+     */
+    default void memberUnreachable(GroupId group, NodeId member) {}
+
+    /**
+     * Called on the leader when a member that it {@linkplain #memberUnreachable reported} has
+     * responded again for three election timeouts.
+     */
+    default void memberReachable(GroupId group, NodeId member) {}
+
+    /**
      * Called when the log's disk becomes full or read-only, and when it recovers. Meanwhile
      * replicas vote and respond but accept no entries, and leaders transfer leadership to a voter
      * with space. They resume automatically. Alert on this event.

@@ -34,7 +34,7 @@ public final class NonMembers {
     }
 
     /** Returns the non-member heard from on the node since the given time, or null. */
-    @Nullable ReplicaId on(NodeId node, Membership membership, long sinceNanos) {
+    public @Nullable ReplicaId on(NodeId node, Membership membership, long sinceNanos) {
         Heard last = heard.get(node);
         return last == null || last.heardNanos < sinceNanos ? null : on(node, membership);
     }

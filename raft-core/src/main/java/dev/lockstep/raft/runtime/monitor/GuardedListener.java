@@ -87,6 +87,16 @@ public record GuardedListener(List<RaftListener> listeners, Object lock) impleme
     }
 
     @Override
+    public void memberUnreachable(GroupId group, NodeId member) {
+        guarded(listener -> listener.memberUnreachable(group, member));
+    }
+
+    @Override
+    public void memberReachable(GroupId group, NodeId member) {
+        guarded(listener -> listener.memberReachable(group, member));
+    }
+
+    @Override
     public void diskFull(@Nullable Fault fault) {
         guarded(listener -> listener.diskFull(fault));
     }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -99,6 +100,16 @@ public final class StatusPublisher {
     public void statesDiffer(long index, String evidence) {
         log.error(LOG, "{}: replicas differ at index {}: {}", group, index, evidence);
         listener.statesDiffer(group, index, evidence);
+    }
+
+    public void reachabilityChanged(NodeId member, boolean reachable) {
+        if (reachable) {
+            log.info(LOG, "{} on {}: member {} is reachable again", group, self, member);
+            listener.memberReachable(group, member);
+        } else {
+            log.warn(LOG, "{} on {}: member {} is unreachable", group, self, member);
+            listener.memberUnreachable(group, member);
+        }
     }
 
     public void quiescenceChanged(boolean now) {

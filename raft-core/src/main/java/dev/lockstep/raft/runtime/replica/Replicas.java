@@ -31,6 +31,8 @@ public final class Replicas {
     /** Read by any thread. */
     private final Map<NodeId, Boolean> connections = new ConcurrentSkipListMap<>();
 
+    private final Map<NodeId, Long> connectedNanos = new HashMap<>();
+
     /** Incremented on every connection event. */
     private int connectionVersion;
 
@@ -100,12 +102,20 @@ public final class Replicas {
     /** Reports a connection event. Most quiescent replicas learn of it only when they wake. */
     public void connection(NodeId peer, boolean connected) {
         connections.put(peer, connected);
+        if (connected) {
+            connectedNanos.put(peer, host.clock().nanoTime());
+        }
         connectionVersion++;
         for (Replica replica : byKey.values()) {
             if (replica.quiescence().needsEvent(peer, connected)) {
                 replica.turn().add(() -> replica.quiescence().connectionChanged(peer, connected));
             }
         }
+    }
+
+    /** Returns whether a connection to the peer was established at or after the given time. */
+    boolean hasConnectedSince(NodeId peer, long nanos) {
+        return connectedNanos.getOrDefault(peer, Long.MIN_VALUE) >= nanos;
     }
 
     /** Returns a counter that changes with every connection event. */

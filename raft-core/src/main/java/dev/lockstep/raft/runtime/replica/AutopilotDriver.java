@@ -1,0 +1,186 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.autopilot.AutopilotPolicy;
+import dev.lockstep.raft.core.autopilot.AutopilotRules;
+import dev.lockstep.raft.core.autopilot.MemberSample;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.PeerProgress;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.RaftListener;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Samples a leader's members once per election timeout, and requests the changes that {@link
+ * AutopilotPolicy} chooses. Sampling sends no message and wakes no quiescent group: a connection
+ * stands in for the responses of a member that agreed to quiesce. Confined to the core loop.
+ */
+public final class AutopilotDriver implements RaftListener {
+    private static final Logger LOG = Loggers.of(AutopilotDriver.class);
+
+    /** A non-member announces itself once per interval, and some announcements may be lost. */
+    private static final int ANNOUNCEMENT_INTERVALS = 3;
+
+    /** The deadline of a change. It is short so that an outdated decision is not retried. */
+    private static final int CHANGE_INTERVALS = 3;
+
+    private final Replica replica;
+    private final RaftCore core;
+    private final AutopilotPolicy policy;
+    private final long intervalNanos;
+    private EventLoop.Cancellation timer = () -> {};
+    private long sampledNanos;
+    private long sampledCommit;
+    private List<ReplicaId> sampledQuiescent = List.of();
+
+    private AutopilotDriver(Replica replica, AutopilotRules rules) {
+        this.replica = replica;
+        core = replica.core;
+        policy = new AutopilotPolicy(core.self(), rules, replica.options.electionTimeout());
+        intervalNanos = replica.options.electionTimeout().toNanos();
+    }
+
+    /**
+     * Runs the autopilot for a group from when it is open until it stops. Thread-safe.
+     *
+     * @param joinAsLearner run if the replica is a listed standby that has never held an entry
+     */
+    public static void attach(GroupHandle group, AutopilotRules rules, Runnable joinAsLearner) {
+        group.lifecycle()
+                .submit(
+                        false,
+                        open -> {
+                            new AutopilotDriver(open, rules).listen();
+                            ReplicaId self = open.core.self();
+                            if (rules.standbys().contains(self.node())
+                                    && !self.isWitness()
+                                    && open.core.lastIndex() == 0) {
+                                joinAsLearner.run();
+                            }
+                        },
+                        notOpened -> LOG.debug("No autopilot for {}", group.group(), notOpened));
+    }
+
+    private void listen() {
+        Configuration known = replica.view.configuration();
+        if (known != null) {
+            policy.configurationChanged(known);
+        }
+        GroupLifecycle lifecycle = replica.handle.lifecycle();
+        lifecycle.listeners().add(this);
+        CompletableFuture<?> unused =
+                lifecycle
+                        .stopped()
+                        .whenComplete((done, cause) -> lifecycle.listeners().remove(this));
+    }
+
+    @Override
+    public void configurationChanged(GroupId group, Configuration configuration) {
+        policy.configurationChanged(configuration);
+    }
+
+    @Override
+    public void leadershipTaken(GroupId group, long term) {
+        sampledQuiescent = List.of();
+        startInterval(term, replica.host.clock().nanoTime());
+    }
+
+    @Override
+    public void leadershipLost(GroupId group, long term) {
+        timer.cancel();
+        policy.leadershipLost();
+    }
+
+    /** Intervals end at multiples of their length, so that all groups wake the loop together. */
+    private void startInterval(long term, long now) {
+        sampledNanos = now;
+        sampledCommit = core.commitIndex();
+        long end = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;
+        timer = replica.host.at(end, () -> endInterval(term));
+    }
+
+    private void endInterval(long term) {
+        Configuration configuration = replica.view.configuration();
+        if (replica.isStopped()
+                || core.role() != Role.LEADER
+                || core.term() != term
+                || configuration == null) {
+            return;
+        }
+        long now = replica.host.clock().nanoTime();
+        List<PeerProgress> peers = core.peers(now);
+        List<MemberSample> samples = peers.stream().map(peer -> sample(peer, now)).toList();
+        boolean paused = now - sampledNanos > 2 * intervalNanos;
+        sampledQuiescent =
+                peers.stream().map(PeerProgress::replica).filter(this::isQuiescent).toList();
+        startInterval(term, now);
+        policy.observe(
+                configuration.membership(),
+                samples,
+                paused,
+                replica.publisher::reachabilityChanged);
+        MembershipChange change = core.isTransferring() ? null : policy.nextChange(configuration);
+        if (change != null) {
+            request(change, now + CHANGE_INTERVALS * intervalNanos);
+        }
+    }
+
+    private MemberSample sample(PeerProgress peer, long now) {
+        ReplicaId member = peer.replica();
+        Replicas hosts = replica.host.replicas();
+        boolean connected = hosts.connections().getOrDefault(member.node(), true);
+        boolean reconnected = hosts.hasConnectedSince(member.node(), sampledNanos);
+        boolean quiescent = isQuiescent(member) || sampledQuiescent.contains(member);
+        boolean responded =
+                peer.silentNanos() <= now - sampledNanos
+                        || (quiescent && (connected || reconnected));
+        boolean current =
+                peer.match() >= sampledCommit
+                        && peer.stalledMillis() < replica.options.electionTimeout().toMillis();
+        return new MemberSample(
+                member,
+                responded,
+                responded && connected && !reconnected && current,
+                core.nonMemberOn(member.node(), now - ANNOUNCEMENT_INTERVALS * intervalNanos));
+    }
+
+    private boolean isQuiescent(ReplicaId member) {
+        return core.isAsleep() && !core.sleepsWithout(member.node());
+    }
+
+    private void request(MembershipChange change, long untilNanos) {
+        replica.log().warn(LOG, "{}: autopilot requests {}", replica.group, change.steps());
+        Waiter<Configuration> waiter = new Waiter<>(Runnable::run);
+        CompletableFuture<?> unused =
+                waiter.future().whenComplete((made, cause) -> logOutcome(change, cause));
+        replica.handle
+                .lifecycle()
+                .submit(
+                        false,
+                        open -> open.requests.change(change, untilNanos, waiter),
+                        waiter::fail);
+    }
+
+    private void logOutcome(MembershipChange change, @Nullable Throwable cause) {
+        if (cause == null) {
+            replica.log().info(LOG, "{}: autopilot completed {}", replica.group, change.steps());
+        } else {
+            replica.log()
+                    .warn(
+                            LOG,
+                            "{}: autopilot could not confirm {} and retries if it is still needed: {}",
+                            replica.group,
+                            change.steps(),
+                            cause.getMessage());
+        }
+    }
+}
