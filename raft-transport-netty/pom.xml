@@ -16,8 +16,8 @@
     <description>Peer connections over TCP with Netty, and the protobuf wire format.</description>
 
     <properties>
-        <!-- Tests release ports and bind them again. -->
-        <lockstep.forks>1</lockstep.forks>
+        <!-- Few JVMs, because some tests release a port and bind it again. -->
+        <lockstep.forks>2</lockstep.forks>
         <!-- Generated code runs only on runtimes at least as new as protoc. -->
         <protoc.version>3.25.0</protoc.version>
         <!-- The line that gRPC uses. Code compiled against 4.x does not link on 3.25. -->
