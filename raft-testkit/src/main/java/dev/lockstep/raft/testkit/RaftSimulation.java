@@ -338,7 +338,7 @@ public final class RaftSimulation {
                 () -> "some replicas have not applied every command, status " + status(cluster));
     }
 
-    private static boolean allApplied(SimulatedCluster cluster) {
+    static boolean allApplied(SimulatedCluster cluster) {
         List<NodeId> nodes = cluster.aliveWithState().stream().map(SimulatedMachine::node).toList();
         return cluster.safety().allApplied(SimulatedCluster.GROUP, nodes);
     }
@@ -355,7 +355,7 @@ public final class RaftSimulation {
         return true;
     }
 
-    private static <I, O> void check(SimulatedCluster cluster, Workload<I, O> workload) {
+    static <I, O> void check(SimulatedCluster cluster, Workload<I, O> workload) {
         GroupId group = SimulatedCluster.GROUP;
         List<Command> commands = cluster.safety().commands(group);
         checkCounts(commands, workload.commands());
@@ -424,7 +424,7 @@ public final class RaftSimulation {
         application.checkStates(commands, replicas);
     }
 
-    private static List<String> status(SimulatedCluster cluster) {
+    static List<String> status(SimulatedCluster cluster) {
         return cluster.machines().stream()
                 .map(
                         m ->

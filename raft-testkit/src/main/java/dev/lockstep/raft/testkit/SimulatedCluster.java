@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.AutopilotOptions;
+import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.SafetyChecker;
 import dev.lockstep.raft.testkit.net.MessageCodec;
@@ -35,6 +37,7 @@ final class SimulatedCluster {
 
     private final ArrayDeque<SimulatedMachine> spares = new ArrayDeque<>();
     private int processCount;
+    private @Nullable AutopilotOptions autopilot;
 
     SimulatedCluster(VirtualTime time, FaultPlan plan, Supplier<StateMachine> application) {
         this.time = time;
@@ -90,6 +93,15 @@ final class SimulatedCluster {
 
     RaftOptions options() {
         return plan.options();
+    }
+
+    /** Enables the autopilot on hosts that boot from now on. */
+    void enableAutopilot(AutopilotOptions options) {
+        autopilot = options;
+    }
+
+    RaftHost.Builder hostBuilder() {
+        return autopilot == null ? RaftHost.builder() : RaftHost.builder().autopilot(autopilot);
     }
 
     /** Lists only machines in service, because a host that never starts would block bootstrap. */

@@ -105,7 +105,7 @@ final class SimulatedHost {
                                         .withSegmentBytes(SEGMENT_BYTES)
                                         .withLogBytes(LOG_BYTES));
         RaftHost running =
-                RaftHost.builder()
+                cluster.hostBuilder()
                         .cluster("simulation")
                         .node(machine.node().value())
                         .peers(cluster.peers())

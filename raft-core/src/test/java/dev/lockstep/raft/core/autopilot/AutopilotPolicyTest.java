@@ -1,0 +1,160 @@
+package dev.lockstep.raft.core.autopilot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class AutopilotPolicyTest {
+    private static final ReplicaId LEADER = replica("a", 1);
+    private static final ReplicaId FOLLOWER = replica("b", 1);
+    private static final ReplicaId DEAD = replica("c", 1);
+    private static final ReplicaId STANDBY = replica("d", 1);
+    private static final ReplicaId REMOTE = replica("e", 1);
+    private static final ReplicaId WITNESS = new ReplicaId(DEAD.node(), new UUID(0x8000, 1));
+    private static final MembershipChange SWAP =
+            MembershipChange.builder().promote("d").demote("c").expecting(7).build();
+
+    private final AutopilotPolicy policy =
+            new AutopilotPolicy(
+                    LEADER,
+                    new AutopilotRules(
+                            Duration.ofSeconds(10),
+                            Duration.ofSeconds(4),
+                            3,
+                            List.of(),
+                            List.of(REMOTE.node())),
+                    Duration.ofSeconds(1));
+    private Membership members =
+            new Membership(List.of(LEADER, FOLLOWER, DEAD), List.of(), List.of(STANDBY, REMOTE));
+    private Set<ReplicaId> silent = Set.of(DEAD, WITNESS);
+    private Set<ReplicaId> lagging = Set.of();
+    private ReplicaId newcomer;
+    private boolean paused;
+
+    private static ReplicaId replica(String node, int incarnation) {
+        return new ReplicaId(NodeId.of(node), new UUID(0, incarnation));
+    }
+
+    private MemberSample sample(ReplicaId member) {
+        boolean responded = !silent.contains(member);
+        return new MemberSample(
+                member,
+                responded,
+                responded && !lagging.contains(member),
+                member.equals(DEAD) ? newcomer : null);
+    }
+
+    private List<MembershipChange> run(int intervals) {
+        List<MembershipChange> changes = new ArrayList<>();
+        for (int i = 0; i < intervals; i++) {
+            policy.observe(
+                    members,
+                    members.replicas().stream().skip(1).map(this::sample).toList(),
+                    paused,
+                    (node, reachable) -> {});
+            changes.add(policy.nextChange(new Configuration(7, members, true)));
+        }
+        changes.removeIf(Objects::isNull);
+        return changes;
+    }
+
+    @Test
+    void swapIsConditionalAndRetriedAfterACooldown() {
+        assertThat(run(9)).isEmpty();
+        assertThat(run(1)).containsExactly(SWAP);
+        assertThat(run(3)).isEmpty();
+        assertThat(run(1)).containsExactly(SWAP);
+    }
+
+    @Test
+    void pausesAndTimeWithoutAQuorumDoNotCount() {
+        paused = true;
+        assertThat(run(20)).isEmpty();
+        paused = false;
+        silent = Set.of(DEAD, FOLLOWER);
+        assertThat(run(20)).isEmpty();
+        silent = Set.of(DEAD);
+        assertThat(run(9)).isEmpty();
+        assertThat(run(1)).containsExactly(SWAP);
+    }
+
+    @Test
+    void newLeadershipCountsFromZero() {
+        assertThat(run(9)).isEmpty();
+        policy.leadershipLost();
+        assertThat(run(9)).isEmpty();
+    }
+
+    @Test
+    void laggingAndExcludedLearnersAreNotPromoted() {
+        lagging = Set.of(STANDBY);
+        assertThat(run(20)).isEmpty();
+    }
+
+    @Test
+    void groupDoesNotShrinkWhileAStandbyCatchesUp() {
+        members =
+                new Membership(
+                        List.of(LEADER, FOLLOWER, DEAD, REMOTE), List.of(), List.of(STANDBY));
+        lagging = Set.of(STANDBY);
+        assertThat(run(20)).isEmpty();
+        silent = Set.of(DEAD, STANDBY);
+        assertThat(run(10))
+                .containsExactly(MembershipChange.builder().demote("c").expecting(7).build());
+    }
+
+    @Test
+    void deadWitnessIsKept() {
+        members = new Membership(List.of(LEADER, FOLLOWER, WITNESS), List.of(), List.of(STANDBY));
+        assertThat(run(20)).isEmpty();
+    }
+
+    @Test
+    void standbyReplacesADeadJoiningLearner() {
+        members =
+                new Membership(
+                        List.of(LEADER, FOLLOWER),
+                        List.of(),
+                        List.of(DEAD, STANDBY),
+                        List.of(DEAD));
+        assertThat(run(10))
+                .containsExactly(
+                        MembershipChange.builder().promote("d").remove("c").expecting(7).build());
+    }
+
+    @Test
+    void newcomerReplacesOnlyASilentMember() {
+        newcomer = replica("c", 2);
+        silent = Set.of();
+        assertThat(run(20)).isEmpty();
+        silent = Set.of(DEAD);
+        assertThat(run(4))
+                .containsExactly(MembershipChange.builder().replace("c").expecting(7).build());
+    }
+
+    @Test
+    void newcomerOfAnotherKindIsIgnored() {
+        newcomer = WITNESS;
+        assertThat(run(10)).containsExactly(SWAP);
+    }
+
+    @Test
+    void formerMemberIsNotReadmitted() {
+        newcomer = replica("c", 2);
+        policy.configurationChanged(
+                new Configuration(0, Membership.ofVoters(List.of(LEADER, newcomer)), true));
+        policy.configurationChanged(new Configuration(7, members, true));
+        assertThat(run(10)).containsExactly(SWAP);
+    }
+}
