@@ -157,6 +157,8 @@ public final class RaftCore {
             roles.current().onBeat();
         } else if (event instanceof Event.StoodStill) {
             roles.current().onProcessPause();
+        } else if (event instanceof Event.Draining draining) {
+            onDraining(draining.on());
         } else if (event instanceof Event.Resign) {
             roles.current().onResign();
         } else if (event instanceof Event.Disconnected disconnected) {
@@ -182,6 +184,14 @@ public final class RaftCore {
             roles.current().onDeadline();
         }
         assert roles.fault() != null || invariants.hold();
+    }
+
+    private void onDraining(boolean on) {
+        if (on != state.health.isDraining()) {
+            state.health.draining(on);
+            roles.current().onActivity(null, false);
+            roles.current().acknowledgeAgain(); // the leader may quiesce before its next heartbeat
+        }
     }
 
     private void updateReadiness() {

@@ -6,7 +6,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The result of {@code RaftHost.balanceLeaders}.
+ * The result of {@code RaftHost.balanceLeaders} or {@code RaftHost.drain}.
  *
  * @param moved the groups whose leadership was transferred, with their new leaders
  * @param kept the groups whose transfer was not seen to succeed, with the reason: {@link NotDone}

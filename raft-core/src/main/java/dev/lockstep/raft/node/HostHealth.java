@@ -16,6 +16,9 @@ import java.util.List;
  *     forwards proposals to a leader that has space
  */
 public record HostHealth(List<String> notLive, List<String> notReady) {
+    /** The entry in {@link #notReady} of a {@linkplain RaftHost#drain drained} host. */
+    public static final String DRAINING = HostInspector.DRAINING;
+
     public HostHealth {
         notLive = List.copyOf(notLive);
         notReady = List.copyOf(notReady);

@@ -296,6 +296,33 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
+     * Hands over all leaderships, for example before maintenance. Until {@link #resume} or a
+     * restart, this host reports that it is not ready, and leads a group only while no other voter
+     * can. This overrides election priorities and balancing. The host still votes, replicates and
+     * serves requests.
+     *
+     * @return a future that completes when all leaderships have moved, or none has for four
+     *     election timeouts. The groups in {@link LeaderBalance#kept} move later if a voter becomes
+     *     able to lead them. It fails with {@link NotDone} if this host is closed
+     */
+    public CompletableFuture<LeaderBalance> drain() {
+        return call(() -> runtime.drain().set(true));
+    }
+
+    /**
+     * Ends a {@link #drain}, if any, without blocking. Leadership returns through election
+     * priorities, or {@link #balanceLeaders} on the other hosts.
+     */
+    public void resume() {
+        CompletableFuture<LeaderBalance> unused = call(() -> runtime.drain().set(false));
+    }
+
+    /** Returns whether a {@link #drain} is in effect. */
+    public boolean isDraining() {
+        return runtime.drain().isDraining();
+    }
+
+    /**
      * Returns the replicas that this host stores but has not opened, sorted by group. Their entries
      * and snapshots stay on disk until the group is opened or {@linkplain #remove removed}.
      */

@@ -246,5 +246,8 @@ final class GroupOpener {
             return;
         }
         request.handle().lifecycle().opened(replica);
+        if (request.handle().coreLoop().isDraining()) {
+            request.handle().operator().drainChanged();
+        }
     }
 }

@@ -24,6 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reports a host's status and health. Thread-safe, and never waits for a loop. */
 public final class HostInspector {
+    public static final String DRAINING = "this host is drained";
+
     /** Limits the reasons reported, because thousands of groups may have the same one. */
     private static final int MAX_REASONS = 10;
 
@@ -138,6 +140,9 @@ public final class HostInspector {
             if (stalled.isVital()) {
                 notLive.add(stalled.toString());
             }
+        }
+        if (loops.first().isDraining()) {
+            notReady.add(DRAINING);
         }
         if (diskFailed()) {
             notReady.add("storage has failed: " + writer.failure());

@@ -80,6 +80,7 @@ public final class HostRuntime {
     private final LoopPlacement placement;
     private final HostGroups groups;
     private final AttributeExchange attributes;
+    private final HostDrain drain;
     private final LoopWatch watch;
     private final HostInspector inspector;
     private final FailStop failStop = new FailStop();
@@ -213,6 +214,7 @@ public final class HostRuntime {
                         placement,
                         new GroupOpener(
                                 store, writer, logLoop, readLoop, receiveLoop, clock, listener));
+        drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
         attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
         transport.start(
                 store.identity(),
@@ -254,6 +256,7 @@ public final class HostRuntime {
     private void groupsHalted() {
         watch.close();
         applyLoops.close();
+        drain.close();
         halted = true;
         HostShutdown end = shutdown;
         if (end != null) {
@@ -294,6 +297,10 @@ public final class HostRuntime {
 
     public Transport transport() {
         return transport;
+    }
+
+    public HostDrain drain() {
+        return drain;
     }
 
     public HostGroups groups() {
@@ -349,6 +356,7 @@ public final class HostRuntime {
             open = groups.close();
             watch.close();
             applyLoops.close();
+            drain.close();
             sequence = planShutdown(timeout);
             shutdown = sequence;
         }

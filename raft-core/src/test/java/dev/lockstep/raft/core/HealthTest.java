@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
@@ -176,6 +177,21 @@ class HealthTest {
         CoreProbe follower = CoreProbe.follower(3, 5);
         follower.event(new Event.Failed(new Fault(Fault.Code.STORAGE_FAILED, "gone")));
         assertThat(follower.sent(Resignation.class)).isEmpty();
+    }
+
+    @Test
+    void drainedFollowerTakesOverFromAStalledLeaderButNotByPriority() {
+        CoreProbe leader = CoreProbe.settledLeader(priority(50), 3, 5);
+        HeartbeatReply drained = stalled(Health.DRAINED_MILLIS);
+        for (int i = 0; i < 40; i++) {
+            beats(leader, 1, drained, drained);
+            leader.syncAll();
+        }
+        assertThat(leader.sent(TimeoutNow.class)).isEmpty();
+        leader.propose(1); // never synced
+        leader.receive(3, new AppendAccepted(5, 2, Health.DRAINED_MILLIS));
+        beats(leader, 16, drained, drained);
+        assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
     }
 
     // ---- priorities ----

@@ -97,7 +97,9 @@ public final class NodeReporter {
             }
         }
         // The check does not say which group is stuck or still replaying, so it counts against all.
-        boolean ready = host.health(MAX_UNAPPLIED, working::contains).isReady();
+        boolean ready =
+                host.health(MAX_UNAPPLIED, working::contains).notReady().stream()
+                        .allMatch(HostHealth.DRAINING::equals); // a drained host still votes
         Map<ReplicaState, List<String>> byState = new LinkedHashMap<>();
         Map<String, Long> lag = new TreeMap<>();
         reports.forEach(
@@ -199,7 +201,7 @@ public final class NodeReporter {
                 Stream.concat(health.notLive().stream(), health.notReady().stream())
                         .distinct()
                         .toList(),
-                false,
+                host.isDraining(),
                 status.disk().name(),
                 status.groups(),
                 status.led(),

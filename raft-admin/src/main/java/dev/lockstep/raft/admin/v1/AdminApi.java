@@ -49,7 +49,14 @@ public final class AdminApi implements AutoCloseable {
 
     /** The paths that {@link #post} serves. */
     public static final List<String> POST_PATHS =
-            List.of("/v1/members", "/v1/transfer", "/v1/balance", "/v1/snapshot", "/v1/backup");
+            List.of(
+                    "/v1/members",
+                    "/v1/transfer",
+                    "/v1/drain",
+                    "/v1/resume",
+                    "/v1/balance",
+                    "/v1/snapshot",
+                    "/v1/backup");
 
     private static final int MAX_FAILURES = 50;
     private static final Gson GSON = new GsonBuilder().setStrictness(Strictness.STRICT).create();
@@ -121,10 +128,18 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/snapshot" ->
                                     operations.snapshot(parse(json, SnapshotRequest.class));
                             case "/v1/backup" -> backup(parse(json, BackupRequest.class));
+                            case "/v1/drain" -> moveLeaders(json, host::drain);
+                            case "/v1/resume" -> moveLeaders(json, this::resume);
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
                             default ->
                                     throw new IllegalArgumentException("not a POST route: " + path);
                         });
+    }
+
+    private CompletableFuture<LeaderBalance> resume() {
+        host.resume();
+        return CompletableFuture.completedFuture(
+                new LeaderBalance(new TreeMap<>(), new TreeMap<>()));
     }
 
     private CompletableFuture<Download> backup(BackupRequest request) {
@@ -155,7 +170,7 @@ public final class AdminApi implements AutoCloseable {
                                                                             .getMessage()));
                             return new LeadershipResult(
                                     host.identity().node().toString(),
-                                    false,
+                                    host.isDraining(),
                                     result.moved().size(),
                                     host.status().led(),
                                     result.kept().size(),

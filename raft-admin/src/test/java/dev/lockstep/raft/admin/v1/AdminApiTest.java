@@ -158,6 +158,12 @@ class AdminApiTest {
             assertThat(backup.info().group().name()).isEqualTo("g");
         }
         assertThat(post("a", "balance", "{}")).isInstanceOf(LeadershipResult.class);
+        assertThat(post(follower, "drain", "{}"))
+                .extracting("draining", "leading")
+                .containsExactly(true, 0);
+        await().untilAsserted(
+                        () -> assertThat(cluster().nodes()).allMatch(ClusterNode::safeToStop));
+        assertThat(post(follower, "resume", "{}")).extracting("draining").isEqualTo(false);
         rejectsBadInput();
 
         nodes.get("b").host().open("only-b", List.of(NodeId.of("b")), new Echo());

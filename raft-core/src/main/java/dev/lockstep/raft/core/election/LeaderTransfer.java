@@ -137,6 +137,9 @@ public final class LeaderTransfer {
                         ? " cannot serve yet: it is restoring a snapshot, behind in applying the"
                                 + " log or closing, or its disk is full or stalled; "
                         : " did not take over in time; ";
+        if (waiting && target.isDrained()) {
+            reason = " is drained and must be resumed first; ";
+        }
         outbox.add(
                 new Effect.TransferAborted(
                         id, target.replica + reason + env.self() + " remains the leader", asked));

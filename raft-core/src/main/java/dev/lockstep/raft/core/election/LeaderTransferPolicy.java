@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled,
- * or when a voter has a higher priority. The target must be responsive, up to date and able to
- * serve, so load that slows all replicas causes no transfer.
+ * when its host is drained, or when a voter has a higher priority. The target must be responsive,
+ * up to date and able to serve, so load that slows all replicas causes no transfer.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */
@@ -45,11 +45,15 @@ public final class LeaderTransferPolicy {
         long timeout = env.electionTimeoutNanos();
         long stalled = health.stalledNanos();
         Progress better = null;
-        if (stalled >= timeout && env.now() - nextStallTransferNanos >= 0) {
-            better = healthiest(Integer.MIN_VALUE, true);
+        boolean leaving = stalled >= timeout || health.isDraining();
+        if (leaving && env.now() - nextStallTransferNanos >= 0) {
+            better = healthiest(Integer.MIN_VALUE, stalled >= timeout);
+            if (better == null && stalled >= timeout) {
+                better = drainedSuccessor();
+            }
             nextStallTransferNanos =
                     better == null ? nextStallTransferNanos : env.now() + 2 * timeout;
-        } else if (stalled < timeout && env.now() - nextPriorityTransferNanos >= 0) {
+        } else if (!leaving && env.now() - nextPriorityTransferNanos >= 0) {
             better = healthiest(env.options().electionPriority(), false);
             nextPriorityTransferNanos =
                     better == null ? nextPriorityTransferNanos : env.now() + 4 * timeout;
@@ -72,6 +76,17 @@ public final class LeaderTransferPolicy {
             }
         }
         return found;
+    }
+
+    /** A drained leader is better than a stalled one. */
+    private @Nullable Progress drainedSuccessor() {
+        Progress best = successors.best(null);
+        return best != null
+                        && best.isDrained()
+                        && successors.isReady(best)
+                        && best.match() >= commits.committed()
+                ? best
+                : null;
     }
 
     /** Under load a follower rarely has every committed entry, so entries in flight count. */

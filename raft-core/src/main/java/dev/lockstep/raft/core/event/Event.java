@@ -69,6 +69,9 @@ public sealed interface Event {
     record SlowLink(NodeId peer, long inboundNanos, long roundTripNanos, long logBacklogNanos)
             implements Event {}
 
+    /** The host has started or ended a drain. */
+    record Draining(boolean on) implements Event {}
+
     /** This replica is about to close, and resigns if it leads. */
     record Resign() implements Event {}
 

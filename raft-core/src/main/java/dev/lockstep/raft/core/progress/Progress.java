@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.progress;
 
+import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -61,6 +62,7 @@ public final class Progress {
     private long confirmedRound;
 
     private long stalledMillis;
+    private boolean drained;
     private int priority;
 
     /** When the follower's lease promise expires, on the leader's clock. */
@@ -183,7 +185,12 @@ public final class Progress {
     }
 
     public void health(long millis) {
-        stalledMillis = millis;
+        drained = millis == Health.DRAINED_MILLIS;
+        stalledMillis = drained ? 0 : millis;
+    }
+
+    public boolean isDrained() {
+        return drained;
     }
 
     public void priority(int value) {

@@ -17,8 +17,13 @@ public final class Successors {
         this.followers = followers;
     }
 
-    /** Returns whether the follower would answer requests soon after taking over. */
+    /** Returns whether the follower is ready and would keep leadership. */
     public boolean canServe(Progress follower) {
+        return isReady(follower) && !follower.isDrained();
+    }
+
+    /** Returns whether the follower would answer requests soon after taking over. */
+    public boolean isReady(Progress follower) {
         return follower.fetching() == 0 && isHealthy(follower.stalledMillis());
     }
 

@@ -308,7 +308,7 @@ public final class Follower extends RoleState {
                         state.terms.current(),
                         heartbeat.round(),
                         state.promises.give(),
-                        state.health.stalledMillis(),
+                        state.health.reportedStallMillis(),
                         state.env.options().electionPriority()));
     }
 

@@ -214,6 +214,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         long last = state.log.lastIndex();
         return state.commits.applied() == last
                 && state.disk.durableIndex() == last
+                && !state.health.isDraining() // keeps looking for a successor
                 && state.health.isIdle()
                 && state.snapshotsAreIdle()
                 && isIdle()

@@ -6,6 +6,12 @@ package dev.lockstep.raft.core.state;
  * least an election timeout, so its replica gives up leadership and is not chosen as a successor.
  */
 public final class Health {
+    /**
+     * The stall that a drained but otherwise healthy replica reports. A leader that does not know
+     * this value sees a long stall, and so avoids the replica too.
+     */
+    public static final long DRAINED_MILLIS = Integer.MAX_VALUE;
+
     private static final long NANOS_PER_MILLI = 1_000_000;
     private static final int WITHOUT_SNAPSHOT_TIMEOUTS = 10;
     private static final long NOT_FULL = Long.MIN_VALUE;
@@ -15,6 +21,8 @@ public final class Health {
 
     /** Until when this replica should not lead, because it has no snapshot for its followers. */
     private long withoutSnapshotUntilNanos = Long.MIN_VALUE;
+
+    private boolean draining;
 
     public final StallTimer disk = new StallTimer();
     public final StallTimer machine = new StallTimer();
@@ -39,6 +47,25 @@ public final class Health {
         fullSinceNanos = !now ? NOT_FULL : fullSinceNanos == NOT_FULL ? env.now() : fullSinceNanos;
     }
 
+    public void draining(boolean now) {
+        draining = now;
+    }
+
+    /** Returns whether this replica should lead only if no other can. */
+    public boolean isDraining() {
+        return draining;
+    }
+
+    /** Returns the stall to report in a heartbeat response. */
+    public long reportedStallMillis() {
+        return reported(stalledMillis());
+    }
+
+    private long reported(long millis) {
+        boolean healthy = millis * NANOS_PER_MILLI < env.electionTimeoutNanos() / 2;
+        return draining && healthy ? DRAINED_MILLIS : millis;
+    }
+
     public long stalledNanos() {
         return Math.max(disk.nanos(env.now()), acknowledgedStallNanos());
     }
@@ -48,7 +75,8 @@ public final class Health {
      * responds.
      */
     public long acknowledgedStallMillis() {
-        return Math.max(acknowledgedStallNanos(), readiness.delayNanos()) / NANOS_PER_MILLI;
+        return reported(
+                Math.max(acknowledgedStallNanos(), readiness.delayNanos()) / NANOS_PER_MILLI);
     }
 
     private long acknowledgedStallNanos() {

@@ -70,6 +70,7 @@ public final class CoreLoop implements CoreScheduler {
     private @Nullable GroupCommitWriter writer;
     private final HostFailureDetector failureDetector;
     private final InboundLimiter inbound = new InboundLimiter();
+    private volatile boolean draining;
     private volatile long probedNanos;
     private final EntryCacheLimiter memory;
     private final LogRateLimiter infoLimit;
@@ -114,6 +115,15 @@ public final class CoreLoop implements CoreScheduler {
         this.loop = loop;
         scheduledNanos = isMeasured ? clock.nanoTime() : 0;
         loop.execute(this::runMailbox);
+    }
+
+    /** Returns whether this loop's replicas should avoid leadership. Thread-safe. */
+    public boolean isDraining() {
+        return draining;
+    }
+
+    public void draining(boolean now) {
+        draining = now;
     }
 
     public String name() {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -108,6 +109,15 @@ public final class OperatorHandle {
         group.lifecycle()
                 .submit(true, open -> waiter.succeed(open.requests.substitutes()), waiter::fail);
         return waiter.future();
+    }
+
+    /** Tells the replica whether its host is draining. A stopped replica need not know. */
+    public void drainChanged() {
+        group.lifecycle()
+                .submit(
+                        false,
+                        open -> open.step(new Event.Draining(group.coreLoop().isDraining())),
+                        stopped -> {});
     }
 
     /** Takes a snapshot of the applied state, and completes with its index. */
