@@ -4,6 +4,7 @@ import dev.lockstep.raft.harness.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiPredicate;
 
 /** Partitions and other faults of the links between nodes. */
@@ -69,6 +70,23 @@ final class LinkFaults {
                 episode,
                 (from, to) -> !next.test(from, to) && (directed || !next.test(to, from)),
                 episode.cluster()::cut);
+    }
+
+    /** Cuts one node off for two steps in every four. */
+    static void flap(Episode episode) {
+        String node = episode.targets().get(0);
+        episode.note("flapped the links of " + node);
+        episode.holdAtLeast(Duration.ofSeconds(16));
+        AtomicInteger steps = new AtomicInteger();
+        episode.repeat(
+                () -> {
+                    int phase = steps.getAndIncrement() % 4;
+                    if (phase == 0) {
+                        apply(episode, crossing(List.of(node)), episode.cluster()::cut);
+                    } else if (phase == 2) {
+                        episode.cluster().healLinks();
+                    }
+                });
     }
 
     static void slow(Episode episode) throws IOException, InterruptedException {

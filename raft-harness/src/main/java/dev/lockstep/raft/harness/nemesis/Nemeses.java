@@ -21,6 +21,7 @@ public final class Nemeses {
                     SingleFault.of("partition-one-way", Layer.LINKS, LinkFaults::oneWay),
                     SingleFault.of("partition-bridge", Layer.LINKS, LinkFaults::bridge),
                     SingleFault.of("partition-ring", Layer.LINKS, LinkFaults::ring),
+                    SingleFault.of("flapping-links", Layer.LINKS, LinkFaults::flap),
                     SingleFault.of("slow-links", Layer.LINKS, LinkFaults::slow)
                             .needing(Capability.SLOW_LINK),
                     SingleFault.of("half-open-links", Layer.LINKS, LinkFaults::halfOpen)

@@ -9,6 +9,7 @@ import dev.lockstep.raft.harness.client.StateDigest;
 import dev.lockstep.raft.harness.cluster.Application;
 import dev.lockstep.raft.harness.cluster.NodeConfig;
 import dev.lockstep.raft.harness.cluster.Version;
+import dev.lockstep.raft.harness.kv.KvApplication;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -44,6 +45,8 @@ public final class ScriptedCluster implements AutoCloseable {
 
     /** Gives each node a command line of its own. */
     private final class Servers implements Application {
+        private final Application probes = new KvApplication(List.of(), List.of());
+
         @Override
         public List<String> launcher(Version version) {
             return List.of();
@@ -55,13 +58,13 @@ public final class ScriptedCluster implements AutoCloseable {
         }
 
         @Override
-        public boolean isReady(InetSocketAddress node) {
-            throw new UnsupportedOperationException("scripts wait for a status");
+        public boolean isReady(InetSocketAddress node) throws IOException {
+            return probes.isReady(node);
         }
 
         @Override
-        public OptionalLong leaderTerm(InetSocketAddress node) {
-            throw new UnsupportedOperationException("scripts use awaitLeader");
+        public OptionalLong leaderTerm(InetSocketAddress node) throws IOException {
+            return probes.leaderTerm(node);
         }
     }
 
