@@ -8,6 +8,7 @@ import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.replica;
+package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.EntryCopy;
@@ -17,14 +17,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * with network loss, a dropped forwarded proposal has an unknown outcome, and other messages are
  * resent.
  */
-final class InboundLimiter {
+public final class InboundLimiter {
     static final long MAX_BYTES = 64 << 20;
     private static final int OVERHEAD_BYTES = 128;
 
     private final AtomicLong waitingBytes = new AtomicLong();
 
     /** Estimates the memory that a queued message uses. */
-    static long bytesOf(Message message) {
+    public static long bytesOf(Message message) {
         long bytes = OVERHEAD_BYTES;
         if (message instanceof AppendEntries append) {
             List<Entry> entries = append.entries();
@@ -47,7 +47,7 @@ final class InboundLimiter {
      * Reserves space for a message. If this returns true, {@link #release} must follow. Control
      * messages have a higher limit.
      */
-    boolean tryAcquire(Message message, long bytes) {
+    public boolean tryAcquire(Message message, long bytes) {
         long limit = Lane.of(message) == Lane.CONTROL ? 2 * MAX_BYTES : MAX_BYTES;
         if (waitingBytes.get() > limit) {
             return false;
@@ -56,7 +56,7 @@ final class InboundLimiter {
         return true;
     }
 
-    void release(long bytes) {
+    public void release(long bytes) {
         waitingBytes.addAndGet(-bytes);
     }
 }

@@ -1,4 +1,4 @@
-package dev.lockstep.raft.runtime.replica;
+package dev.lockstep.raft.runtime.loop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
