@@ -32,5 +32,10 @@
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-client</artifactId>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
+            <optional>true</optional>
+        </dependency>
     </dependencies>
 </project>

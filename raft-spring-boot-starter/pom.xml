@@ -103,6 +103,11 @@
             <artifactId>raft-testkit</artifactId>
             <scope>test</scope>
         </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
+            <scope>test</scope>
+        </dependency>
     </dependencies>
 
     <build>

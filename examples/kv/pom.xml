@@ -39,15 +39,7 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
-            <artifactId>raft-metrics-micrometer</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.micrometer</groupId>
-            <artifactId>micrometer-core</artifactId>
-        </dependency>
-        <dependency>
-            <groupId>io.micrometer</groupId>
-            <artifactId>micrometer-registry-prometheus</artifactId>
+            <artifactId>raft-admin</artifactId>
         </dependency>
         <dependency>
             <!-- An application may take all of Netty; the Redis codec is in it. -->

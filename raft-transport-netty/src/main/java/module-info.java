@@ -20,7 +20,9 @@ module dev.lockstep.raft.transport.netty {
     exports dev.lockstep.raft.transport.netty.flow to
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.transport.netty.platform to
+            dev.lockstep.raft.admin,
             dev.lockstep.raft.client;
     exports dev.lockstep.raft.transport.netty.tls to
+            dev.lockstep.raft.admin,
             dev.lockstep.raft.client;
 }

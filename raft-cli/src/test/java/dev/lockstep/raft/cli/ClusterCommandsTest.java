@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
@@ -33,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterCommandsTest {
     private final Map<String, String> peers = new TreeMap<>();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
-    private final Map<String, ApiServer> servers = new TreeMap<>();
+    private final Map<String, AdminServer> servers = new TreeMap<>();
     private final Map<String, String> environment =
             new HashMap<>(Map.of("LOCKSTEPCTL_TOKEN", TOKEN));
     private static final String TOKEN = "a-long-enough-test-token";
@@ -143,16 +144,17 @@ class ClusterCommandsTest {
                                 FileStorage.in(Files.createTempDirectory(directory, node))
                                         .withSegmentBytes(1 << 20))
                         .transport(NettyTransport.plaintext())
+                        .extension(AdminServer.builder().token(TOKEN).build())
                         .start();
         hosts.put(node, host);
         for (String group : groups) {
             host.open(group, Stream.of("n1", "n2", "n3").map(NodeId::of).toList(), new Stateless());
         }
-        servers.put(node, new ApiServer(host, TOKEN));
+        servers.put(node, host.extension(AdminServer.class));
     }
 
     private void stop(String node) throws IOException {
-        servers.remove(node).close();
+        servers.remove(node);
         hosts.remove(node).close(Duration.ofSeconds(5));
     }
 

@@ -48,7 +48,7 @@ final class ClientConfig {
         return (client, group, operation) -> client.hasToken(token);
     }
 
-    private static TlsOptions tls(Settings tls, String section) {
+    static TlsOptions tls(Settings tls, String section) {
         try {
             return tls.apply(Keys.TLS, TransportConfig.credentials(tls));
         } catch (IllegalArgumentException e) {
@@ -57,7 +57,7 @@ final class ClientConfig {
     }
 
     /** Returns the settings that start with a prefix, with that prefix replaced. */
-    private static Settings under(Settings settings, String prefix, String replacement) {
+    static Settings under(Settings settings, String prefix, String replacement) {
         Map<String, Setting> found = new TreeMap<>();
         settings.byKey()
                 .forEach(

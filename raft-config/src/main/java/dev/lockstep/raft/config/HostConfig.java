@@ -54,6 +54,26 @@ public final class HostConfig {
         autopilot = readAutopilot(settings);
         settings.apply(Keys.THREADS, RaftHost.builder()); // reports invalid values at load time
         ClientConfig.server(settings);
+        addAdmin(RaftHost.builder());
+    }
+
+    Settings settings() {
+        return settings;
+    }
+
+    private void addAdmin(RaftHost.Builder builder) {
+        if (!settings.has("admin.listen")) {
+            return;
+        }
+        try {
+            builder.extension(AdminConfig.extension(this));
+        } catch (NoClassDefFoundError e) {
+            throw new IllegalArgumentException(
+                    settings.require("admin.listen")
+                            + " needs the dependency dev.lockstep:raft-admin; add it and, on the"
+                            + " module path, require dev.lockstep.raft.admin",
+                    e);
+        }
     }
 
     /** Returns a loader without any source. */
@@ -61,7 +81,10 @@ public final class HostConfig {
         return new ConfigLoader();
     }
 
-    /** Returns a new builder that is ready to start, with a transport of its own. */
+    /**
+     * Returns a new builder that is ready to start, with a transport of its own and, if {@code
+     * admin.listen} is set, the admin endpoint.
+     */
     public RaftHost.Builder hostBuilder() {
         RaftHost.Builder builder =
                 RaftHost.builder()
@@ -74,6 +97,7 @@ public final class HostConfig {
         // Named groups are checked by start(). The lookup covers other spellings of their names.
         groups.forEach(builder::groupOptions);
         builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
+        addAdmin(builder);
         if (autopilot != null) {
             builder.autopilot(autopilot);
         }

@@ -163,6 +163,12 @@ final class Keys {
                     "transport.min-backoff",
                     "transport.max-backoff",
                     "transport.plaintext",
+                    "admin.listen",
+                    "admin.advertise",
+                    "admin.allowed-hosts",
+                    "admin.token",
+                    "admin.token-file",
+                    "admin.metrics-per-group",
                     "tls.certificate",
                     "tls.key",
                     "tls.trusted",
@@ -182,6 +188,7 @@ final class Keys {
                             names(TLS),
                             names(CLIENT_SERVER),
                             tlsNames("client-server."),
+                            tlsNames("admin."),
                             names(CLIENT),
                             tlsNames("client."))
                     .flatMap(List::stream)

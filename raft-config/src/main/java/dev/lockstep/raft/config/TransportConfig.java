@@ -94,7 +94,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
         return settings.get(store + "-password", Object::toString, "").toCharArray();
     }
 
-    private static IllegalArgumentException conflict(Settings settings, String one, String other) {
+    static IllegalArgumentException conflict(Settings settings, String one, String other) {
         return new IllegalArgumentException(
                 settings.require(one)
                         + " and "

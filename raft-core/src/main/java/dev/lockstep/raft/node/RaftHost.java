@@ -9,10 +9,13 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.ExtensionShutdown;
 import dev.lockstep.raft.runtime.GroupOptions;
 import dev.lockstep.raft.runtime.HostAttributes;
 import dev.lockstep.raft.runtime.HostRuntime;
 import dev.lockstep.raft.runtime.loop.Threads;
+import dev.lockstep.raft.runtime.monitor.CombinedMetrics;
+import dev.lockstep.raft.runtime.monitor.GuardedListener;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -31,6 +34,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,8 +58,11 @@ public final class RaftHost implements AutoCloseable {
 
     private final HostRuntime runtime;
     private final Workers workers;
+    private final List<HostExtension> extensions;
+    private final ExtensionShutdown shutdown = new ExtensionShutdown();
 
-    private RaftHost(Workers workers, HostRuntime runtime) {
+    private RaftHost(Workers workers, List<HostExtension> extensions, HostRuntime runtime) {
+        this.extensions = extensions;
         this.workers = workers;
         this.runtime = runtime;
     }
@@ -114,6 +121,15 @@ public final class RaftHost implements AutoCloseable {
     public @Nullable SessionRelay sessionRelay(String group) {
         GroupHandle handle = runtime.groups().group(GroupId.of(group));
         return handle == null ? null : new SessionRelay(handle);
+    }
+
+    /** Returns this host's extension of a type, or {@code null} if it has none. */
+    public <T extends HostExtension> @Nullable T extension(Class<T> type) {
+        return extensions.stream()
+                .filter(type::isInstance)
+                .map(type::cast)
+                .findFirst()
+                .orElse(null);
     }
 
     /** Returns the transport, for inspection. The host owns it: do not send on it or close it. */
@@ -380,7 +396,7 @@ public final class RaftHost implements AutoCloseable {
      *     released. Shutdown finishes when that thread resumes
      */
     public void close(Duration timeout) throws IOException {
-        runtime.close(timeout);
+        shutdown.close(runtime, timeout);
     }
 
     /**
@@ -399,6 +415,7 @@ public final class RaftHost implements AutoCloseable {
         private RaftListener listener = new RaftListener() {};
         private HostAttributes attributes = HostAttributes.NONE;
         private RaftMetrics metrics = RaftMetrics.NONE;
+        private final Map<Class<?>, HostExtension> extensions = new LinkedHashMap<>();
         private Clock clock = Clock.SYSTEM;
         private @Nullable Workers workers;
         private @Nullable Executor callbacks;
@@ -601,6 +618,15 @@ public final class RaftHost implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Adds a service that starts and stops with the host. It replaces an earlier extension of
+         * the same class. Default: none.
+         */
+        public Builder extension(HostExtension extension) {
+            extensions.put(extension.getClass(), extension);
+            return this;
+        }
+
         /** Sets the clock, for tests and simulation. Default: {@link Clock#SYSTEM}. */
         public Builder clock(Clock clock) {
             this.clock = clock;
@@ -636,6 +662,34 @@ public final class RaftHost implements AutoCloseable {
          *     bound
          */
         public RaftHost start() throws IOException {
+            RaftHost host = startHost();
+            try {
+                for (HostExtension extension : host.extensions) {
+                    host.shutdown.add(extension::stop, extension::close);
+                    extension.start(host);
+                }
+            } catch (IOException | RuntimeException | Error e) {
+                try (host) {
+                    throw e;
+                }
+            }
+            return host;
+        }
+
+        private RaftListener allListeners() {
+            List<RaftListener> all = new ArrayList<>();
+            all.add(listener);
+            extensions.values().forEach(extension -> all.addAll(extension.listeners()));
+            return all.size() == 1 ? listener : new GuardedListener(all, new Object());
+        }
+
+        private RaftMetrics allMetrics(NodeId self) {
+            return extensions.values().stream()
+                    .flatMap(extension -> extension.metrics(self).stream())
+                    .reduce(metrics, CombinedMetrics::of);
+        }
+
+        private RaftHost startHost() throws IOException {
             ClusterId clusterId = require("cluster", cluster);
             NodeId self = require("node", node);
             Storage hostStorage = require("storage", storage);
@@ -653,14 +707,15 @@ public final class RaftHost implements AutoCloseable {
                 Workers hostWorkers = workers == null ? new Threads(self) : workers;
                 return new RaftHost(
                         hostWorkers,
+                        List.copyOf(extensions.values()),
                         HostRuntime.start(
                                 new HostRuntime.Parts(
                                         store,
                                         hostTransport,
                                         peers,
                                         checked,
-                                        listener,
-                                        metrics,
+                                        allListeners(),
+                                        allMetrics(self),
                                         clock,
                                         hostWorkers,
                                         callbacks,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
@@ -19,6 +20,9 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -134,6 +138,24 @@ class LockstepAutoConfigurationTest {
                                                                                                 == 2));
                                         assertThat(increment(joined)).isEqualTo(2);
                                     });
+                        });
+    }
+
+    @Test
+    @Tag("slow")
+    void onePropertyStartsTheAdminEndpoint() {
+        single().withBean("counter", Counter.class)
+                .withPropertyValues("lockstep.admin.listen=0")
+                .run(
+                        context -> {
+                            String url =
+                                    context.getBean(RaftHost.class)
+                                            .extension(AdminServer.class)
+                                            .url();
+                            try (InputStream in =
+                                    URI.create(url + "/v1/groups").toURL().openStream()) {
+                                assertThat(in).asString(StandardCharsets.UTF_8).contains("counter");
+                            }
                         });
     }
 

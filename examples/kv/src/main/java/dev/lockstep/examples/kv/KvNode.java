@@ -1,9 +1,9 @@
 package dev.lockstep.examples.kv;
 
-import dev.lockstep.examples.kv.monitor.MonitoringServer;
-import dev.lockstep.examples.kv.monitor.NodeMetrics;
 import dev.lockstep.examples.kv.server.KvServer;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
@@ -12,7 +12,6 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Storage;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.NettyTransport;
@@ -30,8 +29,6 @@ public final class KvNode implements AutoCloseable {
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
-    private final @Nullable NodeMetrics meters;
-    private final @Nullable MonitoringServer http;
 
     /**
      * The configuration of a node.
@@ -42,8 +39,7 @@ public final class KvNode implements AutoCloseable {
      * @param founders the initial voters; other nodes join through a membership change
      * @param storage the node's storage
      * @param redis the address for Redis clients; port 0 selects a free port
-     * @param http the address for {@code /live}, {@code /ready} and {@code /metrics}, or null to
-     *     disable HTTP and metrics
+     * @param http the address of the admin endpoint, or null to disable HTTP and metrics
      * @param tls the TLS settings between nodes, or null for plaintext on a trusted network
      * @param listedPeersOnly whether to reject nodes that are not in {@code peers}; adding a node
      *     then requires restarting the others
@@ -76,18 +72,7 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    /** The settings of the store that runs on the host. */
-    private record Service(
-            List<NodeId> founders, InetSocketAddress redis, @Nullable InetSocketAddress http) {}
-
-    private KvNode(
-            RaftHost host,
-            RaftGroup group,
-            KvServer server,
-            @Nullable NodeMetrics meters,
-            @Nullable MonitoringServer http) {
-        this.meters = meters;
-        this.http = http;
+    private KvNode(RaftHost host, RaftGroup group, KvServer server) {
         this.host = host;
         this.group = group;
         this.server = server;
@@ -125,11 +110,14 @@ public final class KvNode implements AutoCloseable {
                         .storage(config.storage())
                         .transport(transport)
                         .options(config.options());
-        return start(
-                builder,
-                config.node(),
-                tls == null ? null : transport,
-                new Service(config.founders(), config.redis(), config.http()));
+        if (config.http() != null) {
+            AdminServer.Builder admin = AdminServer.builder().listen(config.http());
+            config.peers().stream()
+                    .filter(peer -> peer.node().equals(config.node()))
+                    .forEach(self -> admin.machineName(self.host()));
+            builder.extension(admin.build());
+        }
+        return open(builder.start(), config.founders(), config.redis());
     }
 
     /** Starts a node from a loaded configuration. The other parameters are as in {@link Config}. */
@@ -139,61 +127,24 @@ public final class KvNode implements AutoCloseable {
             InetSocketAddress redis,
             @Nullable InetSocketAddress http)
             throws IOException {
-        NettyTransport transport = config.newTransport();
-        return start(
-                config.hostBuilder().transport(transport),
-                config.node(),
-                config.tls().isPresent() ? transport : null,
-                new Service(founders, redis, http));
+        RaftHost.Builder builder = config.hostBuilder();
+        if (http != null) {
+            builder.extension(AdminConfig.builder(config).listen(http).build());
+        }
+        return open(builder.start(), founders, redis);
     }
 
-    private static KvNode start(
-            RaftHost.Builder builder,
-            NodeId node,
-            @Nullable NettyTransport tlsTransport,
-            Service service)
+    private static KvNode open(RaftHost host, List<NodeId> founders, InetSocketAddress redis)
             throws IOException {
-        NodeMetrics meters = service.http() == null ? null : new NodeMetrics(node);
-        RaftHost host =
-                builder.metrics(meters == null ? RaftMetrics.NONE : meters.raftMetrics()).start();
-        if (meters != null && tlsTransport != null) {
-            meters.watchCertificate(tlsTransport);
-        }
         try {
-            return open(service, host, meters);
+            KvStore store = new KvStore();
+            RaftGroup group = host.open(GROUP, founders, store);
+            return new KvNode(host, group, KvServer.start(group, store, Clock.SYSTEM, redis));
         } catch (IOException | RuntimeException e) {
-            try {
-                host.close();
-            } catch (IOException closing) {
-                e.addSuppressed(closing);
+            try (host) {
+                throw e;
             }
-            throw e;
         }
-    }
-
-    private static KvNode open(Service service, RaftHost host, @Nullable NodeMetrics meters)
-            throws IOException {
-        KvStore store = new KvStore();
-        RaftGroup group = host.open(GROUP, service.founders(), store);
-        KvServer server = KvServer.start(group, store, Clock.SYSTEM, service.redis());
-        try {
-            // Start HTTP last: a host with no open group reports itself ready.
-            return new KvNode(host, group, server, meters, listen(service.http(), host, meters));
-        } catch (IOException | RuntimeException e) {
-            server.close();
-            throw e;
-        }
-    }
-
-    private static @Nullable MonitoringServer listen(
-            @Nullable InetSocketAddress address, RaftHost host, @Nullable NodeMetrics meters)
-            throws IOException {
-        if (address == null || meters == null) {
-            return null;
-        }
-        meters.bind(host);
-        return MonitoringServer.start(
-                address, new MonitoringServer.Endpoints(host::health, meters::scrape));
     }
 
     public RaftGroup group() {
@@ -207,6 +158,7 @@ public final class KvNode implements AutoCloseable {
 
     /** Returns the HTTP port, or 0 if HTTP is disabled. */
     public int httpPort() {
+        AdminServer http = host.extension(AdminServer.class);
         return http == null ? 0 : http.port();
     }
 
@@ -214,15 +166,6 @@ public final class KvNode implements AutoCloseable {
     @Override
     public void close() throws IOException {
         server.close();
-        try {
-            host.close();
-        } finally {
-            if (http != null) {
-                http.close();
-            }
-            if (meters != null) {
-                meters.close();
-            }
-        }
+        host.close();
     }
 }

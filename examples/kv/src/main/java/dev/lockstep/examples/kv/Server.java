@@ -72,7 +72,8 @@ public final class Server implements Callable<Integer> {
     @Option(
             names = "--http-port",
             paramLabel = "PORT",
-            description = "The HTTP port for /live, /ready and /metrics (disabled).")
+            description =
+                    "The HTTP port for the admin API, dashboard, /live, /ready and /metrics (disabled).")
     private @Nullable Integer httpPort;
 
     @Option(

@@ -9,7 +9,6 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.storage.FileStorage;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -124,7 +123,7 @@ class KvNodeHttpTest {
                 };
         List<PeerAddress> peers = List.of(PeerAddress.parse("n1=127.0.0.1:" + ports.get(0)));
         try (KvNode one = start("n1", peers, founders, http)) {
-            assertThat(seen).hasValue("nobody listens");
+            assertThat(seen).hasValue("not ready\nno group is open\n");
             await().until(() -> get(one, "/ready").statusCode() == 200);
         }
     }
@@ -132,8 +131,6 @@ class KvNodeHttpTest {
     private static String ready(int port) {
         try {
             return get(port, "/ready").body();
-        } catch (ConnectException e) {
-            return "nobody listens";
         } catch (Exception e) {
             throw new IllegalStateException(e);
         }

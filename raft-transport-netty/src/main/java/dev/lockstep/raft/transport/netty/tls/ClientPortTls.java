@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /** The TLS credentials of either end of a connection between a remote client and a host. */
@@ -99,6 +100,13 @@ public final class ClientPortTls {
 
     public TlsOptions options() {
         return options;
+    }
+
+    /** Creates a JDK context that trusts the current CAs and presents no certificate. */
+    public SSLContext trustOnlyContext() throws GeneralSecurityException, IOException {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, PemContext.trust(current.trusted), null);
+        return context;
     }
 
     /** Reloads changed credentials, and logs a failure. May block on disk I/O. */

@@ -49,7 +49,7 @@ public final class PemContext {
         }
     }
 
-    private static TrustManager[] trust(List<X509Certificate> authorities)
+    static TrustManager[] trust(List<X509Certificate> authorities)
             throws GeneralSecurityException, IOException {
         KeyStore store = emptyStore();
         for (X509Certificate authority : authorities) {

@@ -1,0 +1,145 @@
+package dev.lockstep.raft.admin;
+
+import dev.lockstep.raft.admin.cluster.SharedCall;
+import dev.lockstep.raft.admin.http.Request;
+import dev.lockstep.raft.admin.http.Response;
+import dev.lockstep.raft.admin.http.Route;
+import dev.lockstep.raft.admin.v1.AdminApi;
+import dev.lockstep.raft.node.RaftHost;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** Maps paths to the health checks, the metrics, the API and the dashboard's files. */
+final class AdminRoutes implements AutoCloseable {
+    private static final Pattern FILE = Pattern.compile("(?:/[\\w-]+){1,3}\\.(html|css|js|svg)");
+
+    private final Map<String, Route> routes = new ConcurrentHashMap<>();
+    private final ExecutorService scraper =
+            Executors.newSingleThreadExecutor(
+                    new DefaultThreadFactory("lockstep-admin-metrics", true));
+    private final RaftHost host;
+    private final AdminApi api;
+    private volatile boolean stopped;
+
+    AdminRoutes(RaftHost host, AdminApi api, Supplier<String> metrics) {
+        this.host = host;
+        this.api = api;
+        routes.put("/live", probe("live", () -> host.health().notLive()));
+        routes.put("/ready", probe("ready", this::notReady));
+        SharedCall<Response> scrapes =
+                new SharedCall<>(
+                        () ->
+                                CompletableFuture.supplyAsync(
+                                        () -> Response.text(200, metrics.get()), scraper),
+                        scraper);
+        routes.put("/metrics", new Route(Route.Kind.PROBE, request -> scrapes.get()));
+        for (String path : AdminApi.GET_PATHS) {
+            routes.put(path, call(Route.Kind.READ, request -> api.get(path, request::parameter)));
+        }
+        for (String path : AdminApi.POST_PATHS) {
+            Route.Kind kind = path.equals("/v1/backup") ? Route.Kind.DOWNLOAD : Route.Kind.CHANGE;
+            routes.put(path, call(kind, request -> api.post(path, request.body())));
+        }
+    }
+
+    @Nullable Route find(String path) {
+        return routes.computeIfAbsent(path.equals("/") ? "/index.html" : path, AdminRoutes::file);
+    }
+
+    /** Refuses further API requests. */
+    void stop() {
+        stopped = true;
+    }
+
+    @Override
+    public void close() {
+        api.close();
+        scraper.shutdown();
+    }
+
+    private List<String> notReady() {
+        boolean noGroup = host.groups().isEmpty(); // read first: a group may open in between
+        List<String> reasons = host.health().notReady();
+        return reasons.isEmpty() && noGroup ? List.of("no group is open") : reasons;
+    }
+
+    private static Route probe(String state, Supplier<List<String>> check) {
+        return new Route(
+                Route.Kind.PROBE,
+                request -> CompletableFuture.completedFuture(health(state, check.get())));
+    }
+
+    private static Response health(String state, List<String> reasons) {
+        return reasons.isEmpty()
+                ? Response.text(200, state + "\n")
+                : Response.text(503, "not " + state + "\n" + String.join("\n", reasons) + "\n");
+    }
+
+    private Route call(
+            Route.Kind kind, Function<Request, CompletableFuture<AdminApi.Reply>> handler) {
+        Response closing =
+                Response.refusal(503, "CLOSED", "this node is closing; ask another node");
+        return new Route(
+                kind,
+                request ->
+                        stopped
+                                ? CompletableFuture.completedFuture(closing)
+                                : handler.apply(request).thenApply(AdminRoutes::encode));
+    }
+
+    private static Response encode(AdminApi.Reply reply) {
+        if (!(reply.body() instanceof AdminApi.Download download)) {
+            return Response.json(reply.status(), reply.body());
+        }
+        return Response.stream(
+                download.compress() ? "application/gzip" : "application/octet-stream",
+                download.compress() ? -1 : download.backup().info().bytes(),
+                new Response.Body() {
+                    @Override
+                    public void writeTo(OutputStream out) throws IOException {
+                        download.backup().writeTo(out, download.compress());
+                    }
+
+                    @Override
+                    public void close() {
+                        download.backup().close();
+                    }
+                });
+    }
+
+    private static @Nullable Route file(String path) {
+        Matcher name = FILE.matcher(path);
+        if (!name.matches()) {
+            return null;
+        }
+        String type =
+                switch (name.group(1)) {
+                    case "js" -> "text/javascript";
+                    case "svg" -> "image/svg+xml";
+                    default -> "text/" + name.group(1);
+                };
+        try (InputStream in = AdminRoutes.class.getResourceAsStream("dashboard" + path)) {
+            if (in == null) {
+                return null;
+            }
+            Response content = Response.of(200, type + "; charset=utf-8", in.readAllBytes());
+            return new Route(
+                    Route.Kind.READ, request -> CompletableFuture.completedFuture(content));
+        } catch (IOException e) {
+            return new Route(Route.Kind.READ, request -> CompletableFuture.failedFuture(e));
+        }
+    }
+}

@@ -1,0 +1,330 @@
+package dev.lockstep.raft.admin;
+
+import dev.lockstep.raft.admin.http.AccessPolicy;
+import dev.lockstep.raft.admin.http.HttpServer;
+import dev.lockstep.raft.admin.local.ActivityRecorder;
+import dev.lockstep.raft.admin.v1.AdminApi;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.HostExtension;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.RaftListener;
+import dev.lockstep.raft.spi.RaftMetrics;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.TlsOptions;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A host's admin endpoint: a JSON API, a dashboard, {@code /live}, {@code /ready} and {@code
+ * /metrics}.
+ *
+ * <pre>{@code
+ * hostBuilder.extension(AdminServer.builder().listen("8080").token(secret).build());
+ * }</pre>
+ *
+ * <p>Anyone who can connect can read the status. Changes and backups need the token or a client
+ * certificate. An instance serves one host, once.
+ */
+public final class AdminServer implements HostExtension, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
+
+    private final EndpointAddress listen;
+    private final @Nullable URI advertise;
+    private final @Nullable String machineName;
+    private final List<String> allowedHosts;
+    private final @Nullable String token;
+    private final @Nullable TlsOptions tls;
+    private final @Nullable Supplier<String> applicationMetrics;
+    private final boolean metricsPerGroup;
+    private final ActivityRecorder recorder = new ActivityRecorder(Clock.SYSTEM);
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private volatile @Nullable NodeMetrics meters;
+    private volatile @Nullable AdminRoutes routes;
+    private volatile @Nullable HttpServer http;
+    private volatile int port;
+    private volatile String url = "";
+
+    private AdminServer(Builder from) {
+        listen = from.listen;
+        advertise = from.advertise;
+        machineName = from.machineName;
+        allowedHosts = from.allowedHosts;
+        token = from.token;
+        tls = from.tls;
+        applicationMetrics = from.metrics;
+        metricsPerGroup = from.metricsPerGroup;
+    }
+
+    /** Returns a new builder. */
+    public static Builder builder() {
+        return new Builder();
+    }
+
+    /** Returns the bound port, or 0 before the host has started. */
+    public int port() {
+        return port;
+    }
+
+    /** Returns the advertised base URL, or an empty string before the host has started. */
+    public String url() {
+        return url;
+    }
+
+    @Override
+    public List<RaftListener> listeners() {
+        return List.of(recorder);
+    }
+
+    @Override
+    public List<RaftMetrics> metrics(NodeId node) {
+        if (routes != null || closed.get()) {
+            throw new IllegalStateException("an AdminServer serves only one host; build a new one");
+        }
+        List<RaftMetrics> receivers = new ArrayList<>(List.of(recorder));
+        if (applicationMetrics == null) {
+            receivers.addAll(meters(node).receivers());
+        }
+        return receivers;
+    }
+
+    private NodeMetrics meters(NodeId node) {
+        if (meters == null) {
+            meters = new NodeMetrics(node, metricsPerGroup);
+        }
+        return meters;
+    }
+
+    @Override
+    public void start(RaftHost host) throws IOException {
+        NodeId node = host.identity().node();
+        InetAddress bind = InetAddress.getByName(listen.host());
+        String name = advertisedName(bind);
+        ClientPortTls keys =
+                tls == null ? null : ClientPortTls.forServer(NettyTransport.keySources(tls));
+        Supplier<String> scrape = applicationMetrics;
+        if (scrape == null) {
+            meters(node).bind(host);
+            scrape = meters(node)::scrape;
+        }
+        List<String> names = new ArrayList<>(allowedHosts);
+        names.addAll(List.of(name, listen.host()));
+        routes =
+                new AdminRoutes(
+                        host,
+                        new AdminApi(
+                                host,
+                                recorder,
+                                keys == null ? SSLContext::getDefault : keys::trustOnlyContext),
+                        scrape);
+        http =
+                new HttpServer(
+                        node.value(),
+                        routes::find,
+                        new AccessPolicy(token, tls != null, bind.isLoopbackAddress(), names),
+                        keys,
+                        HttpServer.Timeouts.DEFAULT);
+        port = http.listen(new InetSocketAddress(bind, listen.port()));
+        String scheme =
+                advertise != null && advertise.getScheme() != null
+                        ? advertise.getScheme()
+                        : tls == null ? "http" : "https";
+        url =
+                scheme
+                        + "://"
+                        + (advertise == null
+                                ? new EndpointAddress(name, port).toString()
+                                : advertise.getRawAuthority());
+        host.advertise("admin", url);
+        LOG.info(
+                "{}: admin endpoint at {}{}",
+                node,
+                url,
+                token == null && tls == null ? " (read-only)" : "");
+        if (token != null && tls == null && !bind.isLoopbackAddress()) {
+            LOG.warn(
+                    "{}: the admin token and backups cross the network unencrypted; set admin.tls.*"
+                            + " unless the network is trusted",
+                    node);
+        }
+    }
+
+    private String advertisedName(InetAddress bind) throws IOException {
+        if (advertise != null) {
+            return advertise.getHost();
+        }
+        if (!bind.isAnyLocalAddress()) {
+            return listen.host();
+        }
+        return machineName != null ? machineName : InetAddress.getLocalHost().getHostName();
+    }
+
+    /** Refuses API requests. Health checks continue, so a closing host is live but not ready. */
+    @Override
+    public void stop() {
+        if (routes != null) {
+            routes.stop();
+        }
+    }
+
+    /** Closes the port and aborts running downloads. Closing again has no effect. */
+    @Override
+    public void close() {
+        if (closed.getAndSet(true)) {
+            return;
+        }
+        if (http != null) {
+            http.close();
+        }
+        if (routes != null) {
+            routes.close();
+        }
+        if (meters != null) {
+            meters.close();
+        }
+    }
+
+    /**
+     * Configures an endpoint. Setters throw {@link IllegalArgumentException} for a malformed value.
+     * Builders are not thread-safe.
+     */
+    public static final class Builder {
+        private EndpointAddress listen = EndpointAddress.parse("0");
+        private @Nullable URI advertise;
+        private @Nullable String machineName;
+        private List<String> allowedHosts = List.of();
+        private @Nullable String token;
+        private @Nullable TlsOptions tls;
+        private @Nullable Supplier<String> metrics;
+        private boolean metricsPerGroup = true;
+
+        private Builder() {}
+
+        /** Sets {@code host:port}, or only a port on loopback. Default: a free port on loopback. */
+        public Builder listen(String address) {
+            listen = EndpointAddress.parse(address);
+            return this;
+        }
+
+        /** Sets the listen address. Port 0 selects a free port. */
+        public Builder listen(InetSocketAddress address) {
+            listen = new EndpointAddress(address.getHostString(), address.getPort());
+            return this;
+        }
+
+        /**
+         * Sets the URL or {@code host:port} that other nodes and the command line use. Default: the
+         * listen address.
+         */
+        public Builder advertise(String address) {
+            URI uri = URI.create(address.contains("://") ? address : "//" + address);
+            if (uri.getHost() == null
+                    || uri.getPort() == 0
+                    || uri.getPort() > 65535
+                    || !address.matches("https?://[^/?#@]+/?|[^/?#@]+:\\d+")) {
+                throw new IllegalArgumentException(
+                        "'"
+                                + address
+                                + "' is not an endpoint; use HOST:PORT or an HTTP URL without a path");
+            }
+            advertise = uri;
+            return this;
+        }
+
+        /**
+         * Sets the name that is advertised in place of a wildcard listen address. Default: the
+         * operating system's host name.
+         */
+        public Builder machineName(String name) {
+            machineName = name;
+            return this;
+        }
+
+        /**
+         * Sets further DNS names under which the API and dashboard are served without TLS. Unknown
+         * names are refused to prevent DNS rebinding.
+         */
+        public Builder allowedHosts(String... names) {
+            for (String name : names) {
+                if (!name.matches("[\\w.-]+")) {
+                    throw new IllegalArgumentException(
+                            "'" + name + "' must be a host name without a port or wildcard");
+                }
+            }
+            allowedHosts = List.of(names);
+            return this;
+        }
+
+        /** Sets the bearer token that permits changes and backups. Default: none. */
+        public Builder token(String token) {
+            if (!token.matches("[!-~]([ -~]*[!-~])?")) {
+                throw new IllegalArgumentException(
+                        "the token must be printable ASCII, not empty, without spaces around it");
+            }
+            this.token = token;
+            return this;
+        }
+
+        /**
+         * Serves HTTPS. The trusted CAs verify other nodes' endpoints, and every client certificate
+         * from them permits changes and backups. Default: plaintext.
+         */
+        public Builder tls(TlsOptions tls) {
+            this.tls = Objects.requireNonNull(tls, "tls");
+            return this;
+        }
+
+        /**
+         * Supplies the Prometheus text of {@code /metrics}, for example {@code registry::scrape}.
+         * Default: the endpoint collects Raft and JVM metrics itself.
+         */
+        public Builder metrics(Supplier<String> scrape) {
+            metrics = Objects.requireNonNull(scrape, "scrape");
+            return this;
+        }
+
+        /**
+         * Chooses between series for each of the first 100 groups (the default) and totals over all
+         * groups.
+         */
+        public Builder metricsPerGroup(boolean perGroup) {
+            metricsPerGroup = perGroup;
+            return this;
+        }
+
+        /** Creates an endpoint to pass to {@link RaftHost.Builder#extension}. */
+        public AdminServer build() {
+            return new AdminServer(this);
+        }
+
+        /**
+         * Starts an endpoint for a running host. The caller must close it. Prefer {@link #build}:
+         * this endpoint gets no measurements, so it lacks throughput, latency and counters, and the
+         * elections and metrics of groups that open later.
+         *
+         * @throws IOException if the address or the TLS files cannot be used
+         */
+        public AdminServer start(RaftHost host) throws IOException {
+            AdminServer server = build();
+            try {
+                server.start(host);
+                return server;
+            } catch (IOException | RuntimeException e) {
+                server.close();
+                throw e;
+            }
+        }
+    }
+}

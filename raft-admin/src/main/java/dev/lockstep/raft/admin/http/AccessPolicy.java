@@ -1,0 +1,112 @@
+package dev.lockstep.raft.admin.http;
+
+import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import org.jspecify.annotations.Nullable;
+
+/** Checks credentials, and refuses requests that another site's page could have caused. */
+public final class AccessPolicy {
+    private static final String BEARER = "Bearer ";
+
+    /** Names that nobody can register in public DNS, and so cannot rebind. */
+    private static final Pattern PRIVATE_NAME = Pattern.compile("[^.]+|.+\\.(svc|cluster\\.local)");
+
+    private final @Nullable String token;
+    private final boolean tls;
+    private final boolean loopback;
+    private final List<String> hostNames;
+
+    public AccessPolicy(
+            @Nullable String token, boolean tls, boolean loopback, List<String> hostNames) {
+        this.token = token;
+        this.tls = tls;
+        this.loopback = loopback;
+        this.hostNames = List.copyOf(hostNames);
+    }
+
+    /** Returns who sent a request, or null if it has no valid credentials. */
+    @Nullable String identify(HttpHeaders headers, @Nullable SslHandler ssl) {
+        if (ssl == null) {
+            return identifyByToken(headers);
+        }
+        try {
+            return "certificate " + ssl.engine().getSession().getPeerPrincipal().getName();
+        } catch (SSLPeerUnverifiedException noCertificate) {
+            return identifyByToken(headers);
+        }
+    }
+
+    private @Nullable String identifyByToken(HttpHeaders headers) {
+        String header = headers.get("authorization", "");
+        if (token == null || !header.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
+            return null;
+        }
+        // The time taken depends only on the length of the first argument.
+        byte[] given = header.substring(BEARER.length()).strip().getBytes(StandardCharsets.UTF_8);
+        return MessageDigest.isEqual(given, token.getBytes(StandardCharsets.UTF_8))
+                ? "token"
+                : null;
+    }
+
+    /** Returns the refusal of a request, or null if it is allowed. */
+    @Nullable Response check(Route.Kind kind, HttpHeaders headers, boolean identified) {
+        if (kind == Route.Kind.PROBE) {
+            return null;
+        }
+        String host = headers.get("host", "");
+        // With TLS, the browser itself rejects a rebound name.
+        if (!tls && !identified && !isOwnName(host)) {
+            return Response.refusal(
+                    403,
+                    "UNKNOWN_HOST",
+                    "this endpoint is not known as '"
+                            + host
+                            + "'; use its IP address, or add the name to admin.allowed-hosts");
+        }
+        if (!kind.needsCredentials()) {
+            return null;
+        }
+        // A browser attaches a client certificate unasked, so credentials do not prove intent.
+        String origin = headers.get("origin");
+        if (origin != null && !origin.equalsIgnoreCase((tls ? "https://" : "http://") + host)) {
+            return Response.refusal(
+                    403,
+                    "CROSS_ORIGIN",
+                    "pages of other sites may not make changes; use the lockstep command");
+        }
+        if (token == null && !tls) {
+            return Response.refusal(
+                    403,
+                    "READ_ONLY",
+                    "changes and backups need credentials, and this node has none; restart it with"
+                            + " admin.token, admin.token-file or admin.tls.*");
+        }
+        if (!identified) {
+            return Response.refusal(
+                    401,
+                    "UNAUTHENTICATED",
+                    "credentials are missing or wrong; send 'Authorization: Bearer TOKEN' or a"
+                            + " trusted client certificate");
+        }
+        String type = headers.get("content-type", "").split(";", 2)[0].strip();
+        return type.equalsIgnoreCase("application/json")
+                ? null
+                : Response.refusal(415, "BAD_REQUEST", "send 'Content-Type: application/json'");
+    }
+
+    private boolean isOwnName(String authority) {
+        String name = authority.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
+        return name.equals("localhost")
+                || NetUtil.isValidIpV4Address(name)
+                || NetUtil.isValidIpV6Address(name)
+                || hostNames.stream().anyMatch(name::equalsIgnoreCase)
+                || (!loopback && PRIVATE_NAME.matcher(name).matches());
+    }
+}

@@ -1,0 +1,295 @@
+package dev.lockstep.raft.admin.http;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http.DefaultFullHttpResponse;
+import io.netty.handler.codec.http.DefaultHttpContent;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpMethod;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.ssl.SslHandler;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves a connection's only request. Its mutable state is confined to the event loop. */
+final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
+    static final int MAX_BODY_BYTES = 64 << 10;
+    private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
+
+    /** What the connections of a server share. */
+    record Shared(
+            Function<String, @Nullable Route> routes,
+            AccessPolicy access,
+            AuditLog audit,
+            HttpServer.Timeouts timeouts,
+            Function<Route.Kind, Semaphore> permits,
+            Executor streams) {}
+
+    private final Shared shared;
+    private final Channel channel;
+    private final ByteArrayOutputStream body = new ByteArrayOutputStream();
+    private @Nullable HttpRequest head;
+    private @Nullable Future<?> deadline;
+    private long bodyBytes;
+    private boolean received;
+    private boolean responded;
+
+    /** Describes an authenticated change or download; null for other requests. */
+    private volatile @Nullable String audited;
+
+    Exchange(Shared shared, Channel channel) {
+        this.shared = shared;
+        this.channel = channel;
+    }
+
+    boolean isEvictable() {
+        return audited == null;
+    }
+
+    void disconnect() {
+        var unused = channel.close();
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        setDeadline(shared.timeouts().request(), this::disconnect);
+        channel.closeFuture().addListener(closed -> cancelDeadline());
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        LOG.debug("HTTP connection from {} failed", channel.remoteAddress(), cause);
+        disconnect();
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, HttpObject part) {
+        if (received) {
+            return;
+        }
+        if (part.decoderResult().isFailure()) {
+            received = true;
+            send(malformed());
+            return;
+        }
+        if (part instanceof HttpRequest request) {
+            head = request;
+            if (HttpUtil.is100ContinueExpected(request)) {
+                var unused =
+                        channel.writeAndFlush(
+                                new DefaultFullHttpResponse(
+                                        HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
+            }
+        }
+        if (part instanceof HttpContent content) {
+            // Excess is read and dropped: closing now would reset the connection and lose the
+            // error.
+            bodyBytes += content.content().readableBytes();
+            if (bodyBytes <= MAX_BODY_BYTES) {
+                body.writeBytes(ByteBufUtil.getBytes(content.content()));
+            }
+        }
+        if (part instanceof LastHttpContent && head != null) {
+            received = true;
+            route(head);
+        }
+    }
+
+    private void route(HttpRequest http) {
+        String path;
+        Request request;
+        try {
+            QueryStringDecoder uri = new QueryStringDecoder(http.uri());
+            path = uri.path();
+            request = new Request(uri.parameters(), body.toString(StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException badEscape) {
+            send(malformed());
+            return;
+        }
+        Route route = shared.routes().apply(path);
+        if (route == null) {
+            send(Response.text(404, "not found; use /live, /ready or /metrics\n"));
+            return;
+        }
+        String who =
+                shared.access().identify(http.headers(), channel.pipeline().get(SslHandler.class));
+        Response refusal = check(route.kind(), http, who != null);
+        if (route.kind().needsCredentials()) {
+            String what = http.method() + " " + path + " from " + channel.remoteAddress();
+            if (who != null) {
+                audited = what + " by " + who + " " + request.body();
+            } else if (refusal != null) {
+                shared.audit().refusedAnonymous(what, refusal.status);
+            }
+        }
+        if (refusal == null) {
+            run(route, request);
+        } else {
+            finish(refusal);
+        }
+    }
+
+    private @Nullable Response check(Route.Kind kind, HttpRequest http, boolean identified) {
+        HttpMethod method = http.method();
+        if (kind.needsCredentials()) {
+            if (!method.equals(HttpMethod.POST)) {
+                return Response.refusal(405, "BAD_REQUEST", "POST only");
+            }
+        } else if (!method.equals(HttpMethod.GET) && !method.equals(HttpMethod.HEAD)) {
+            return Response.text(405, "GET and HEAD only\n");
+        }
+        if (kind == Route.Kind.DOWNLOAD && !http.protocolVersion().equals(HttpVersion.HTTP_1_1)) {
+            return Response.refusal(
+                    505, "BAD_REQUEST", "use HTTP/1.1, which can detect a truncated download");
+        }
+        if (bodyBytes > MAX_BODY_BYTES) {
+            return Response.refusal(
+                    413, "BAD_REQUEST", "the body must be at most " + MAX_BODY_BYTES + " bytes");
+        }
+        return shared.access().check(kind, http.headers(), identified);
+    }
+
+    /** Holds a permit until the work ends, even if the client has left. */
+    private void run(Route route, Request request) {
+        Semaphore permits = shared.permits().apply(route.kind());
+        if (!permits.tryAcquire()) {
+            finish(
+                    Response.refusal(
+                            503, "OVERLOADED", "too many such requests are running; retry later"));
+            return;
+        }
+        audit("started");
+        setDeadline(
+                route.kind().needsCredentials()
+                        ? shared.timeouts().change()
+                        : shared.timeouts().response(),
+                () ->
+                        finish(
+                                Response.unknownOutcome(
+                                        504,
+                                        "TIMEOUT",
+                                        "the request is still running; check the status before retrying")));
+        var unused =
+                CompletableFuture.completedFuture(request)
+                        .thenCompose(route.handler())
+                        .exceptionally(failure -> internalError(route.kind(), failure))
+                        .thenCompose(this::deliver)
+                        .whenComplete(
+                                (done, failure) -> {
+                                    permits.release();
+                                    if (failure != null) {
+                                        audit("not delivered: " + failure.getMessage());
+                                        disconnect();
+                                    }
+                                });
+    }
+
+    /** Runs on any thread. Fails if the server has closed or a stream breaks. */
+    private CompletableFuture<Void> deliver(Response response) {
+        Response.Body stream = response.stream;
+        if (stream == null) {
+            audit(response);
+            return CompletableFuture.runAsync(() -> send(response), channel.eventLoop());
+        }
+        return CompletableFuture.completedFuture(response)
+                .thenRunAsync(this::beginStream, channel.eventLoop())
+                .thenRunAsync(() -> stream(response, stream), shared.streams())
+                .whenComplete((done, failure) -> stream.close());
+    }
+
+    private void beginStream() {
+        if (responded) {
+            throw new IllegalStateException("the request has timed out");
+        }
+        responded = true;
+        cancelDeadline();
+    }
+
+    private void stream(Response response, Response.Body stream) {
+        try {
+            new ResponseStream(channel, shared.timeouts().response()).send(response.head(), stream);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        audit("200, sent completely");
+        disconnect();
+    }
+
+    private void finish(Response response) {
+        audit(response);
+        send(response);
+    }
+
+    private void send(Response response) {
+        if (responded || !channel.isActive()) {
+            return;
+        }
+        responded = true;
+        setDeadline(shared.timeouts().response(), this::disconnect);
+        var unusedHead = channel.write(response.head());
+        if (head == null || !head.method().equals(HttpMethod.HEAD)) {
+            var unusedBody =
+                    channel.write(new DefaultHttpContent(Unpooled.wrappedBuffer(response.bytes)));
+        }
+        channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
+                .addListener(ChannelFutureListener.CLOSE);
+    }
+
+    private void audit(Response response) {
+        if (audited != null) {
+            audit(response.status + " " + new String(response.bytes, StandardCharsets.UTF_8));
+        }
+    }
+
+    private void audit(String outcome) {
+        String request = audited;
+        if (request != null) {
+            shared.audit().record(request, outcome);
+        }
+    }
+
+    private void setDeadline(Duration delay, Runnable action) {
+        cancelDeadline();
+        deadline = channel.eventLoop().schedule(action, delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private void cancelDeadline() {
+        if (deadline != null) {
+            deadline.cancel(false);
+        }
+    }
+
+    private static Response malformed() {
+        return Response.text(400, "malformed HTTP request\n");
+    }
+
+    private static Response internalError(Route.Kind kind, Throwable failure) {
+        LOG.error("An HTTP request failed", failure);
+        String message = "internal error; see the server log";
+        return kind == Route.Kind.PROBE
+                ? Response.text(500, message + "\n")
+                : Response.unknownOutcome(500, "INTERNAL", message);
+    }
+}

@@ -1,0 +1,169 @@
+package dev.lockstep.raft.admin.http;
+
+import dev.lockstep.raft.transport.netty.platform.SocketBackend;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpResponseEncoder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Accepts HTTP connections on one event loop.
+ *
+ * <p>At the connection limit, the oldest connection without credentials is closed to admit the new
+ * one. An orchestrator would treat a rejected probe as a dead node, and a normal request finishes
+ * long before it becomes the oldest.
+ */
+public final class HttpServer implements AutoCloseable {
+    static final int MAX_CONNECTIONS = 256;
+    private static final int MAX_LINE_BYTES = 4 << 10;
+    private static final int MAX_HEADER_BYTES = 8 << 10;
+    private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
+
+    private final EventLoopGroup loop;
+    private final ChannelGroup channels;
+    private final ExecutorService streams;
+    private final ScheduledExecutorService tlsWork;
+    private final @Nullable ClientPortTls tls;
+    private final Exchange.Shared shared;
+
+    /** Oldest first. Confined to the event loop. */
+    private final Set<Exchange> open = new LinkedHashSet<>();
+
+    /**
+     * The time limits of a connection.
+     *
+     * @param request for the handshake and the whole request
+     * @param response for handling a GET, and for sending a response or one chunk of a stream
+     * @param change for handling a POST
+     */
+    public record Timeouts(Duration request, Duration response, Duration change) {
+        public static final Timeouts DEFAULT =
+                new Timeouts(
+                        Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofMinutes(30));
+    }
+
+    public HttpServer(
+            String node,
+            Function<String, @Nullable Route> routes,
+            AccessPolicy access,
+            @Nullable ClientPortTls tls,
+            Timeouts timeouts) {
+        this.tls = tls;
+        String name = "lockstep-admin-" + node;
+        loop =
+                SocketBackend.newLoop(
+                        new DefaultThreadFactory(name, true),
+                        failure -> LOG.error("{} failed", name, failure));
+        channels = new DefaultChannelGroup(loop.next(), true);
+        streams = Executors.newCachedThreadPool(new DefaultThreadFactory(name + "-stream", true));
+        tlsWork =
+                Executors.newScheduledThreadPool(2, new DefaultThreadFactory(name + "-tls", true));
+        Map<Route.Kind, Semaphore> permits = new EnumMap<>(Route.Kind.class);
+        shared =
+                new Exchange.Shared(
+                        routes,
+                        access,
+                        new AuditLog(node),
+                        timeouts,
+                        kind ->
+                                permits.computeIfAbsent(
+                                        kind, key -> new Semaphore(key.maxInFlight)),
+                        streams);
+        if (tls != null) {
+            long millis = tls.options().reloadInterval().toMillis();
+            var unused =
+                    tlsWork.scheduleWithFixedDelay(
+                            tls::reload, millis, millis, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    /** Starts listening, and returns the bound port. */
+    public int listen(InetSocketAddress address) throws IOException {
+        ChannelFuture bound =
+                new ServerBootstrap()
+                        .group(loop)
+                        .channel(SocketBackend.serverChannel())
+                        .option(ChannelOption.SO_REUSEADDR, true)
+                        .childHandler(
+                                new ChannelInitializer<Channel>() {
+                                    @Override
+                                    protected void initChannel(Channel channel) {
+                                        accept(channel);
+                                    }
+                                })
+                        .bind(address)
+                        .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException(
+                    "cannot listen on %s:%d for HTTP: %s. Choose a free port on this machine"
+                            .formatted(
+                                    address.getHostString(),
+                                    address.getPort(),
+                                    bound.cause().getMessage()),
+                    bound.cause());
+        }
+        channels.add(bound.channel());
+        return ((InetSocketAddress) bound.channel().localAddress()).getPort();
+    }
+
+    private void accept(Channel channel) {
+        if (open.size() >= MAX_CONNECTIONS) {
+            Exchange oldest =
+                    open.stream()
+                            .filter(Exchange::isEvictable)
+                            .findFirst()
+                            .orElse(open.iterator().next());
+            open.remove(oldest);
+            oldest.disconnect();
+        }
+        Exchange exchange = new Exchange(shared, channel);
+        open.add(exchange);
+        channels.add(channel);
+        channel.closeFuture().addListener(closed -> open.remove(exchange));
+        if (tls != null) {
+            SslHandler handler = tls.handler(channel, tlsWork);
+            handler.engine().setWantClientAuth(true); // probes have no certificate
+            channel.pipeline().addLast(handler);
+        }
+        channel.pipeline()
+                .addLast(
+                        new HttpResponseEncoder(),
+                        new HttpRequestDecoder(
+                                MAX_LINE_BYTES, MAX_HEADER_BYTES, Exchange.MAX_BODY_BYTES),
+                        exchange);
+    }
+
+    /** Closes the port and all connections. */
+    @Override
+    public void close() {
+        channels.close().awaitUninterruptibly(5, TimeUnit.SECONDS);
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
+        streams.shutdown();
+        tlsWork.shutdown();
+    }
+}

@@ -1,0 +1,29 @@
+package dev.lockstep.raft.admin.http;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** The handler of one path. It runs on the event loop and must not block. */
+public record Route(Kind kind, Function<Request, CompletableFuture<Response>> handler) {
+    /** Determines a route's method, access checks and share of the connections. */
+    public enum Kind {
+        /** A GET under any host name, which is never refused for load. */
+        PROBE(Integer.MAX_VALUE),
+        /** A GET without credentials. */
+        READ(128),
+        /** A POST with credentials, which is logged. */
+        CHANGE(64),
+        /** Like a change, but its response occupies a thread. */
+        DOWNLOAD(4);
+
+        final int maxInFlight;
+
+        Kind(int maxInFlight) {
+            this.maxInFlight = maxInFlight;
+        }
+
+        boolean needsCredentials() {
+            return this == CHANGE || this == DOWNLOAD;
+        }
+    }
+}

@@ -1,0 +1,28 @@
+/** A JSON API, health checks, metrics and a dashboard over HTTP. */
+// Micrometer and Netty 4.1 have automatic module names only.
+@SuppressWarnings("requires-automatic")
+module dev.lockstep.raft.admin {
+    requires transitive dev.lockstep.raft.core;
+    requires transitive dev.lockstep.raft.transport.netty;
+    requires com.google.gson;
+    requires dev.lockstep.raft.metrics.micrometer;
+    requires io.netty.buffer;
+    requires io.netty.codec;
+    requires io.netty.codec.http;
+    requires io.netty.common;
+    requires io.netty.handler;
+    requires io.netty.transport;
+    requires micrometer.registry.prometheus;
+    requires org.slf4j;
+    requires static org.jspecify;
+
+    exports dev.lockstep.raft.admin;
+    exports dev.lockstep.raft.admin.api;
+
+    opens dev.lockstep.raft.admin.api to
+            com.google.gson;
+    opens dev.lockstep.raft.admin.cluster to
+            com.google.gson;
+    opens dev.lockstep.raft.admin.v1 to
+            com.google.gson;
+}

@@ -1,0 +1,251 @@
+package dev.lockstep.raft.admin.http;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+class HttpServerTest {
+    private static final String JSON = "Content-Type: application/json\r\n";
+    private static final String TOKEN = "Authorization: Bearer secret\r\n";
+    private static final Duration SHORT = Duration.ofMillis(100);
+    private static final Duration LONG = Duration.ofMinutes(1);
+
+    private final Map<String, Route> routes = new ConcurrentHashMap<>();
+    private final List<Socket> sockets = new ArrayList<>();
+    private final AtomicInteger changes = new AtomicInteger();
+    private final CompletableFuture<Response> result = new CompletableFuture<>();
+    private final Semaphore closedStreams = new Semaphore(0);
+    private HttpServer server;
+    private int port;
+
+    private void start() throws IOException {
+        start(LONG, LONG, LONG);
+    }
+
+    private void start(Duration request, Duration response, Duration change) throws IOException {
+        route("/live", Route.Kind.PROBE, Response.text(200, "live\n"));
+        routes.put(
+                "/change",
+                new Route(
+                        Route.Kind.CHANGE,
+                        any -> {
+                            changes.incrementAndGet();
+                            return result;
+                        }));
+        server =
+                new HttpServer(
+                        "n1",
+                        routes::get,
+                        new AccessPolicy("secret", false, true, List.of()),
+                        null,
+                        new HttpServer.Timeouts(request, response, change));
+        port = server.listen(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        for (Socket socket : sockets) {
+            socket.close();
+        }
+        server.close();
+    }
+
+    @Test
+    void servesOneGetOrHeadPerConnection() throws IOException {
+        start();
+        assertThat(call("GET /live?x=1", ""))
+                .contains("200 OK", "default-src 'none'", "nosniff")
+                .endsWith("\r\n\r\nlive\n");
+        assertThat(call("HEAD /live", "")).contains("content-length: 5").endsWith("\r\n\r\n");
+        assertThat(call("POST /live", "")).startsWith("HTTP/1.1 405");
+        assertThat(call("GET /other", "")).startsWith("HTTP/1.1 404");
+        assertThat(read(send(request("GET /live", "").repeat(2)))).containsOnlyOnce("200 OK");
+    }
+
+    @Test
+    void rejectsMalformedAndOversizedRequests() throws IOException {
+        start();
+        assertThat(
+                        List.of(
+                                call("GET /" + "x".repeat(5000), ""),
+                                call("GET /live", "X: " + "y".repeat(10_000) + "\r\n"),
+                                call("GET /live?%zz", ""),
+                                read(send("not http at all\r\n\r\n"))))
+                .allMatch(response -> response.startsWith("HTTP/1.1 400"));
+        assertThat(
+                        read(
+                                send(
+                                        request(
+                                                        "POST /change",
+                                                        TOKEN + JSON + "Content-Length: 70000\r\n")
+                                                + " ".repeat(70_000))))
+                .startsWith("HTTP/1.1 413")
+                .contains("NOT_DONE");
+        assertThat(changes).hasValue(0);
+    }
+
+    @Test
+    void internalErrorReturns500() throws IOException {
+        start();
+        routes.put(
+                "/metrics",
+                new Route(
+                        Route.Kind.PROBE,
+                        any -> {
+                            throw new IllegalStateException("a gauge is broken");
+                        }));
+        assertThat(call("GET /metrics", ""))
+                .startsWith("HTTP/1.1 500")
+                .contains("see the server log");
+    }
+
+    @Test
+    void changeNeedsTheTokenJsonAndTheSameOrigin() throws IOException {
+        start();
+        result.complete(Response.json(200, Map.of()));
+        assertThat(call("POST /change", JSON)).startsWith("HTTP/1.1 401");
+        assertThat(call("POST /change", JSON + "Authorization: Bearer secre\r\n"))
+                .startsWith("HTTP/1.1 401");
+        assertThat(call("GET /change", JSON + TOKEN)).startsWith("HTTP/1.1 405");
+        assertThat(call("POST /change", TOKEN)).startsWith("HTTP/1.1 415");
+        assertThat(call("POST /change", JSON + TOKEN + "Origin: http://localhost:1\r\n"))
+                .contains("CROSS_ORIGIN");
+        assertThat(changes).hasValue(0);
+        assertThat(call("POST /change", JSON + TOKEN + "Origin: http://localhost\r\n"))
+                .contains("200 OK");
+    }
+
+    @Test
+    void incompleteRequestIsDisconnected() throws IOException {
+        start(SHORT, LONG, LONG);
+        assertThat(read(send("GET /li"))).isEmpty();
+    }
+
+    @Test
+    void slowChangeHasAnUnknownOutcome() throws IOException {
+        start(LONG, LONG, SHORT);
+        assertThat(call("POST /change", JSON + TOKEN))
+                .startsWith("HTTP/1.1 504")
+                .contains("UNKNOWN");
+    }
+
+    @Test
+    @Tag("slow")
+    void connectionLimitEvictsTheOldestWithoutCredentials() throws IOException {
+        start();
+        Socket change = send(request("POST /change", JSON + TOKEN));
+        await().until(() -> changes.get() == 1);
+        Socket oldest = send("");
+        for (int i = 2; i < HttpServer.MAX_CONNECTIONS; i++) {
+            send("");
+        }
+        assertThat(call("GET /live", "")).contains("200 OK");
+        assertThat(read(oldest)).isEmpty();
+        result.complete(Response.json(200, Map.of()));
+        assertThat(read(change)).contains("200 OK");
+    }
+
+    @Test
+    void failedStreamIsVisiblyIncomplete() throws Exception {
+        start();
+        failingDownload(-1, 100);
+        assertThat(call("POST /download", JSON + TOKEN))
+                .contains("chunked")
+                .doesNotEndWith("0\r\n\r\n");
+        failingDownload(100_000, 100);
+        assertThat(call("POST /download", JSON + TOKEN))
+                .contains("content-length: 100000")
+                .hasSizeLessThan(100_000);
+        closedStreams.acquire(2);
+    }
+
+    @Test
+    void unreadStreamIsAborted() throws Exception {
+        start(LONG, SHORT, LONG);
+        failingDownload(-1, Long.MAX_VALUE);
+        Socket socket = send(request("POST /download", JSON + TOKEN));
+        closedStreams.acquire();
+        assertThat(read(socket)).doesNotEndWith("0\r\n\r\n");
+    }
+
+    @Test
+    void downloadsAreLimitedAndEndWithTheServer() throws Exception {
+        start();
+        failingDownload(-1, Long.MAX_VALUE);
+        for (int i = 0; i < 4; i++) {
+            assertThat(send(request("POST /download", JSON + TOKEN)).getInputStream().read())
+                    .isEqualTo('H');
+        }
+        assertThat(call("POST /download", JSON + TOKEN)).contains("OVERLOADED");
+        assertThat(call("GET /live", "")).contains("200 OK");
+        server.close();
+        closedStreams.acquire(4);
+    }
+
+    private void failingDownload(long length, long kilobytes) {
+        route(
+                "/download",
+                Route.Kind.DOWNLOAD,
+                Response.stream(
+                        "application/octet-stream",
+                        length,
+                        new Response.Body() {
+                            @Override
+                            public void writeTo(OutputStream out) throws IOException {
+                                for (long i = 0; i < kilobytes; i++) {
+                                    out.write(new byte[1000]);
+                                }
+                                out.flush();
+                                throw new IOException("corrupt");
+                            }
+
+                            @Override
+                            public void close() {
+                                closedStreams.release();
+                            }
+                        }));
+    }
+
+    private void route(String path, Route.Kind kind, Response response) {
+        routes.put(path, new Route(kind, any -> CompletableFuture.completedFuture(response)));
+    }
+
+    private static String request(String line, String headers) {
+        return line + " HTTP/1.1\r\nHost: localhost\r\n" + headers + "\r\n";
+    }
+
+    private String call(String line, String headers) throws IOException {
+        return read(send(request(line, headers)));
+    }
+
+    private Socket send(String text) throws IOException {
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
+        sockets.add(socket);
+        socket.setSoTimeout(20_000);
+        socket.getOutputStream().write(text.getBytes(UTF_8));
+        return socket;
+    }
+
+    private static String read(Socket socket) throws IOException {
+        return new String(socket.getInputStream().readAllBytes(), UTF_8);
+    }
+}

@@ -1,0 +1,48 @@
+package dev.lockstep.raft.config;
+
+import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.node.HostExtension;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Reads the {@code admin.*} keys. Only this class needs the optional dependency raft-admin. */
+public final class AdminConfig {
+    private AdminConfig() {}
+
+    /**
+     * Returns a builder with the configured settings, for further changes in code. Its result,
+     * passed to {@link RaftHost.Builder#extension}, replaces the configured endpoint.
+     */
+    @SuppressWarnings("exports") // a transitive requirement would make raft-admin mandatory
+    public static AdminServer.Builder builder(HostConfig config) {
+        Settings settings = config.settings();
+        AdminServer.Builder builder = AdminServer.builder();
+        config.peers().stream()
+                .filter(peer -> peer.node().equals(config.node()))
+                .forEach(self -> builder.machineName(self.host()));
+        if (settings.has("admin.token") && settings.has("admin.token-file")) {
+            throw TransportConfig.conflict(settings, "admin.token", "admin.token-file");
+        }
+        settings.get("admin.listen", v -> builder.listen(Values.text(v)), builder);
+        settings.get("admin.advertise", v -> builder.advertise(Values.text(v)), builder);
+        settings.get("admin.allowed-hosts", v -> builder.allowedHosts(Values.list(v)), builder);
+        settings.get("admin.token", v -> builder.token(Values.text(v)), builder);
+        settings.get("admin.token-file", v -> builder.token(readToken(Values.path(v))), builder);
+        builder.metricsPerGroup(settings.get("admin.metrics-per-group", Values::bool, true));
+        Settings tls = ClientConfig.under(settings, "admin.tls.", "tls.");
+        return tls.byKey().isEmpty() ? builder : builder.tls(ClientConfig.tls(tls, "admin"));
+    }
+
+    static HostExtension extension(HostConfig config) {
+        return builder(config).build();
+    }
+
+    private static String readToken(Path file) {
+        try {
+            return Files.readString(file).strip();
+        } catch (IOException e) {
+            throw new IllegalArgumentException("cannot read the token: " + e, e);
+        }
+    }
+}
