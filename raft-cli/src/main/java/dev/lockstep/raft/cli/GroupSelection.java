@@ -44,6 +44,13 @@ final class GroupSelection {
                         .forEach(each -> names.add(GroupId.of(each.group()).name()));
             }
         }
+        if (only == null && names.size() < status.groups()) {
+            throw new CommandException(
+                    Exit.REFUSED,
+                    "no replica responds for "
+                            + Output.count(status.groups() - names.size(), "group")
+                            + ", so nothing was done; start the nodes that are down, or use --group");
+        }
         if (names.isEmpty()) {
             throw new CommandException(
                     Exit.REFUSED, "no group is open yet; run 'lockstep status --wait' first");

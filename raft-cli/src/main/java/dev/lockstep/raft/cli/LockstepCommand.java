@@ -110,6 +110,15 @@ final class LockstepCommand {
                             + node
                             + "'");
         }
+        if (!undo && result.failed() > 0) {
+            throw new CommandException(
+                    Exit.UNKNOWN,
+                    node
+                            + " is drained, but no new leader is confirmed for "
+                            + Output.count(result.failed(), "group")
+                            + firstFailure(result)
+                            + "; check 'lockstep status' before you stop it");
+        }
         return result;
     }
 

@@ -85,6 +85,9 @@ final class MembersCommand {
             @Parameters(paramLabel = "NODE", description = "The learner.") NodeId node,
             @Option(names = "--no-wait", description = NO_WAIT) boolean noWait,
             @Mixin GroupSelection groups) {
+        if (groups.all) {
+            requireAnyMember(node, node);
+        }
         run(
                 groups,
                 node,
@@ -121,6 +124,9 @@ final class MembersCommand {
                     Exit.USAGE,
                     node + " must catch up before " + old + " is removed; omit --no-wait");
         }
+        if (groups.all) {
+            requireAnyMember(old, node);
+        }
         run(
                 groups,
                 node,
@@ -135,6 +141,19 @@ final class MembersCommand {
                         change.replace(old.value(), node.value());
                     }
                 });
+    }
+
+    /** Rejects a name for which every group would be skipped. A rerun finds only the successor. */
+    private void requireAnyMember(NodeId node, NodeId successor) {
+        List<String> names = List.of(node.value(), successor.value());
+        if (connection.open().status().nodes().stream()
+                .noneMatch(
+                        each ->
+                                names.contains(each.node())
+                                        && each.voterIn() + each.learnerIn() > 0)) {
+            throw new CommandException(
+                    Exit.REFUSED, node + " is not a member of any group; see 'lockstep status'");
+        }
     }
 
     private void run(

@@ -64,6 +64,40 @@ class FailureTest {
     }
 
     @Test
+    void drainWithoutASuccessorIsNotASuccess() throws IOException {
+        String result = "{'leading':0,'failed':1,'failures':{'g':'no successor'}}";
+        run("drain n1 -e", serve(reply(200, result))).fails(6, "g: no successor");
+    }
+
+    @Test
+    void backupOfAllGroupsOmitsNone() throws IOException {
+        run("backup --all-groups -e", serveOneOfTwoGroups(), directory)
+                .fails(3, "no replica responds for 1 group");
+    }
+
+    @Test
+    void changeThatWouldSkipEveryGroupIsRefused() throws IOException {
+        String endpoint = serveOneOfTwoGroups();
+        for (String change : List.of("promote typo", "replace typo", "replace typo n5")) {
+            run("members " + change + " --all-groups -e", endpoint)
+                    .fails(3, "typo is not a member of any group");
+        }
+    }
+
+    private String serveOneOfTwoGroups() throws IOException {
+        HttpServer server =
+                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        servers.add(server);
+        server.createContext("/v1/node", reply(200, "{'node':'n1','cluster':'c'}"));
+        server.createContext(
+                "/v1/cluster",
+                reply(200, "{'groups':2,'nodes':[{'node':'n1','voterIn':1,'info':{}}]}"));
+        server.createContext("/v1/groups", reply(200, "{'total':1,'groups':[{'group':'a'}]}"));
+        server.start();
+        return "localhost:" + server.getAddress().getPort();
+    }
+
+    @Test
     void brokenEndpointIsSkipped() throws IOException {
         String broken = serve(reply(200, DRAINED));
         servers.get(0).removeContext("/v1/node");
