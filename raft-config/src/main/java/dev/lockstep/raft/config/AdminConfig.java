@@ -2,6 +2,7 @@ package dev.lockstep.raft.config;
 
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.node.HostExtension;
+import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
