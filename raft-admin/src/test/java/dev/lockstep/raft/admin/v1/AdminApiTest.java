@@ -3,7 +3,7 @@ package dev.lockstep.raft.admin.v1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.google.gson.Gson;
+import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.admin.api.ApiError;
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
@@ -31,14 +31,10 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import io.netty.handler.codec.http.QueryStringDecoder;
-import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -47,8 +43,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,16 +54,15 @@ import org.junit.jupiter.api.io.TempDir;
 class AdminApiTest {
     @TempDir Path directory;
     private final Map<String, Node> nodes = new TreeMap<>();
-    private final ExecutorService servers = Executors.newCachedThreadPool();
     private final Set<String> quiescent = ConcurrentHashMap.newKeySet();
 
-    private record Node(RaftHost host, AdminApi api, ServerSocket socket) {
+    private record Node(RaftHost host, AdminApi api) {
         String url() {
-            return "http://127.0.0.1:" + socket.getLocalPort();
+            return host.extension(AdminServer.class).url();
         }
 
         void close() throws IOException {
-            socket.close();
+
             api.close();
             host.close();
         }
@@ -94,6 +87,7 @@ class AdminApiTest {
                             .peers(peers)
                             .listener(recorder)
                             .metrics(recorder)
+                            .extension(AdminServer.builder().metrics(() -> "").build())
                             .options(
                                     RaftOptions.defaults()
                                             .with()
@@ -105,11 +99,8 @@ class AdminApiTest {
                                             .withSegmentBytes(4 << 20))
                             .transport(NettyTransport.plaintext())
                             .start();
-            Node node =
-                    new Node(host, new AdminApi(host, recorder, SSLContext::getDefault), listen());
+            Node node = new Node(host, new AdminApi(host, recorder, SSLContext::getDefault));
             nodes.put(name, node);
-            var unused = servers.submit(() -> serve(node));
-            host.advertise("admin", node.url());
             host.open("g", new Echo())
                     .addListener(
                             new RaftListener() {
@@ -130,7 +121,6 @@ class AdminApiTest {
         for (Node node : nodes.values()) {
             node.close();
         }
-        servers.shutdown();
     }
 
     @Test
@@ -250,37 +240,6 @@ class AdminApiTest {
                                         ? uri.parameters().get(name).get(0)
                                         : null)
                 .join();
-    }
-
-    /** Serves the other nodes until the socket is closed. */
-    private Void serve(Node node) throws IOException {
-        while (true) {
-            Socket socket = node.socket().accept();
-            var unused = servers.submit(() -> respond(node, socket));
-        }
-    }
-
-    private static Void respond(Node node, Socket socket) throws IOException {
-        try (socket) {
-            List<String> head =
-                    new BufferedReader(
-                                    new InputStreamReader(
-                                            socket.getInputStream(), StandardCharsets.UTF_8))
-                            .lines()
-                            .takeWhile(line -> !line.isEmpty())
-                            .toList();
-            if (!head.isEmpty()) {
-                AdminApi.Reply reply = get(node, head.get(0).split(" ", -1)[1]);
-                socket.getOutputStream()
-                        .write(
-                                ("HTTP/1.1 "
-                                                + reply.status()
-                                                + " -\r\n\r\n"
-                                                + new Gson().toJson(reply.body()))
-                                        .getBytes(StandardCharsets.UTF_8));
-            }
-        }
-        return null;
     }
 
     private static ServerSocket listen() throws IOException {
