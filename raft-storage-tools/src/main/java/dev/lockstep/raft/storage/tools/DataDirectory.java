@@ -83,7 +83,8 @@ final class DataDirectory implements Closeable {
 
     private static void checkExists(Path path) throws IOException {
         if (!Files.isDirectory(path)) {
-            throw new RefusedException(path + " is not a directory");
+            throw new RefusedException(
+                    path + " is not a directory. Name the data directory of a stopped host.");
         }
     }
 

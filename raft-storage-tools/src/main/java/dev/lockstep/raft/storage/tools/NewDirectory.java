@@ -68,7 +68,12 @@ final class NewDirectory implements Closeable {
         Path parent = target.getParent();
         if (parent == null || !Files.isDirectory(parent)) {
             throw new RefusedException(
-                    "cannot create " + path + ": " + parent + " is not a directory");
+                    "cannot create "
+                            + path
+                            + ": "
+                            + parent
+                            + " is missing or is not a directory. Nothing was changed. "
+                            + "Create or mount it first.");
         }
     }
 

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -101,6 +102,13 @@ final class RestoreCommand {
         NewDirectory.check(into);
         TreeMap<GroupId, GroupPlan> groups = new TreeMap<>();
         for (Path file : files) {
+            if (Files.isDirectory(file)) {
+                throw new RefusedException(
+                        file
+                                + " is a directory. Name the backup files, for example "
+                                + file
+                                + "/*.backup");
+            }
             GroupPlan raised = GroupPlan.of(file, indexFloor, termFloor);
             checkName(cluster, raised.header());
             GroupPlan other = groups.put(raised.header().group(), raised);
