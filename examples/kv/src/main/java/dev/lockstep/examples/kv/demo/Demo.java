@@ -97,6 +97,12 @@ public final class Demo implements Callable<Integer> {
                             cluster.redisPort(node), DemoCluster.name(node), part, pid));
         }
         print("");
+        // A follower's endpoint keeps working when the user kills the leader.
+        String endpoint = cluster.endpoint((leader + 1) % DemoCluster.NODES);
+        print("Dashboard: " + endpoint + "/");
+        print("Status:    raft-cli/lockstep status --endpoint " + endpoint);
+        print("Changes and backups also need --token-file " + cluster.tokenFile());
+        print("");
         print(
                 "Try SET greeting hello on one and GET greeting on another, then kill"
                         + " -9 the leader and repeat.");

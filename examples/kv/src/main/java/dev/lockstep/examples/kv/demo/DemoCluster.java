@@ -1,10 +1,12 @@
 package dev.lockstep.examples.kv.demo;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,8 @@ final class DemoCluster implements AutoCloseable {
     private final Path data;
     private final Consumer<String> log;
     private final List<Integer> redisPorts;
+    private final List<Integer> httpPorts;
+    private final Path tokenFile;
     private final String peers;
     private final List<@Nullable ServerProcess> processes = new ArrayList<>();
     private boolean closed;
@@ -29,14 +33,34 @@ final class DemoCluster implements AutoCloseable {
     DemoCluster(Path data, Consumer<String> log) throws IOException {
         this.data = data;
         this.log = log;
-        List<Integer> ports = FreePorts.find(2 * NODES);
+        List<Integer> ports = FreePorts.find(3 * NODES);
         this.redisPorts = ports.subList(0, NODES);
+        this.httpPorts = ports.subList(2 * NODES, 3 * NODES);
+        this.tokenFile = createToken(data);
         List<String> addresses = new ArrayList<>();
         for (int i = 0; i < NODES; i++) {
             addresses.add(name(i) + "=127.0.0.1:" + ports.get(NODES + i));
             processes.add(null);
         }
         this.peers = addresses.stream().collect(Collectors.joining(","));
+    }
+
+    private static Path createToken(Path data) throws IOException {
+        Path file = data.resolve("admin-token");
+        if (!Files.exists(file)) {
+            // Only its owner can read a temporary file, and a random UUID comes from SecureRandom.
+            Path temporary = Files.createTempFile(data, "admin-token", null);
+            Files.move(Files.writeString(temporary, UUID.randomUUID().toString()), file);
+        }
+        return file;
+    }
+
+    Path tokenFile() {
+        return tokenFile;
+    }
+
+    String endpoint(int node) {
+        return "http://127.0.0.1:" + httpPorts.get(node);
     }
 
     static String name(int node) {
@@ -61,6 +85,8 @@ final class DemoCluster implements AutoCloseable {
                         peers,
                         data.resolve(name),
                         redisPort(node),
+                        httpPorts.get(node),
+                        tokenFile,
                         line -> log.accept(name + " | " + line));
         processes.set(node, started);
         return started;

@@ -25,10 +25,17 @@ final class ServerProcess {
      *
      * @param peers the value of {@code --peers}
      * @param data the data directory
+     * @param tokenFile the file with the admin endpoint's token
      * @param lines receives each line of the server's log
      */
     static ServerProcess start(
-            String node, String peers, Path data, int redisPort, Consumer<String> lines)
+            String node,
+            String peers,
+            Path data,
+            int redisPort,
+            int httpPort,
+            Path tokenFile,
+            Consumer<String> lines)
             throws IOException {
         // The child's standard input closes when this process exits, even if it is killed.
         List<String> command =
@@ -44,9 +51,14 @@ final class ServerProcess {
                         "--peers=" + peers,
                         "--data=" + data,
                         "--redis-port=" + redisPort,
+                        "--http-port=" + httpPort,
                         "--exit-with-stdin");
-        Process process =
-                new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD);
+        // Settings meant for another cluster's endpoint would conflict with the demo's.
+        builder.environment().keySet().removeIf(name -> name.startsWith("LOCKSTEP_ADMIN_"));
+        builder.environment().put("LOCKSTEP_ADMIN_TOKEN_FILE", tokenFile.toString());
+        Process process = builder.start();
         Thread reader = new Thread(() -> forward(process, lines), node + "-log");
         reader.setDaemon(true);
         reader.start();

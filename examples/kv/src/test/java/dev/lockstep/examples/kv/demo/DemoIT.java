@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.examples.kv.JavaCommand;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InputStreamReader;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,7 +45,18 @@ class DemoIT {
         try (BufferedReader printed =
                 new BufferedReader(
                         new InputStreamReader(demo.getInputStream(), StandardCharsets.UTF_8))) {
-            assertThat(portsIn(printed)).as(log()).hasSize(3);
+            String instructions =
+                    String.join(
+                            "\n",
+                            printed.lines().takeWhile(line -> !line.contains("Ctrl-C")).toList());
+            assertThat(NODE.matcher(instructions).results()).as(log()).hasSize(3);
+            Matcher dashboard = Pattern.compile("Dashboard: (\\S+)/").matcher(instructions);
+            assertThat(dashboard.find()).as(instructions).isTrue();
+            assertThat(instructions).contains("lockstep status --endpoint " + dashboard.group(1));
+            try (InputStream page = URI.create(dashboard.group(1)).toURL().openStream()) {
+                assertThat(page).asString(StandardCharsets.UTF_8).contains("<title>Lockstep");
+            }
+            assertThat(directory.resolve("data/admin-token")).isNotEmptyFile();
             demo.descendants().forEach(servers::add);
             assertThat(servers).hasSize(3);
             demo.destroyForcibly().waitFor();
@@ -52,20 +65,6 @@ class DemoIT {
                 .atMost(Duration.ofSeconds(30))
                 .until(() -> servers.stream().noneMatch(ProcessHandle::isAlive));
         assertThat(directory.resolve("data/n1")).as("data that it was given").isDirectory();
-    }
-
-    private static List<Integer> portsIn(BufferedReader printed) throws IOException {
-        List<Integer> ports = new ArrayList<>();
-        for (String line = printed.readLine(); line != null; line = printed.readLine()) {
-            Matcher node = NODE.matcher(line);
-            if (node.find()) {
-                ports.add(Integer.valueOf(node.group(1)));
-            }
-            if (line.contains("Ctrl-C")) {
-                return ports;
-            }
-        }
-        return ports;
     }
 
     private Process start(String... options) throws IOException {
