@@ -89,5 +89,5 @@ function state({ node, fault, leader, members }) {
   if (!connected) return UNKNOWN;
   const missing = [...new Set([...members.voters, ...members.outgoing, ...members.learners])]
     .filter(member => member !== node && !connected.includes(member));
-  return missing.length ? badge('warn', `${missing.join(', ')} disconnected`) : badge('good', 'OK');
+  return missing.length ? badge('warn', `${missing.join(', ')} disconnected`) : badge('good', 'Connected');
 }
