@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ final class Keyspace implements ReadView {
     private final TreeMap<Key, StoredValue> entries = new TreeMap<>();
     private final TreeSet<Deadline> deadlines = new TreeSet<>();
     private long nowMillis;
+    private BiConsumer<String, Key> listener = (event, key) -> {};
 
     private record Deadline(long millis, Key key) implements Comparable<Deadline> {
         @Override
@@ -81,6 +83,7 @@ final class Keyspace implements ReadView {
             Deadline first = deadlines.first();
             deadlines.remove(first);
             entries.remove(first.key());
+            notify("expired", first.key());
         }
     }
 
@@ -100,6 +103,22 @@ final class Keyspace implements ReadView {
         StoredValue old = entries.remove(key);
         forgetDeadline(key, old);
         return old != null;
+    }
+
+    /** Removes all keys. */
+    void clear() {
+        entries.clear();
+        deadlines.clear();
+    }
+
+    /** Reports a keyspace event under its Redis name, such as {@code set}. */
+    void notify(String event, Key key) {
+        listener.accept(event, key);
+    }
+
+    /** Sets the receiver of keyspace events. */
+    void onEvent(BiConsumer<String, Key> receiver) {
+        listener = receiver;
     }
 
     private void forgetDeadline(Key key, @Nullable StoredValue old) {

@@ -12,6 +12,16 @@ public sealed interface Operation permits Read, Write {
     /** Applies the operation to a keyspace that has advanced to the command's timestamp. */
     Reply runOn(Keyspace space);
 
+    /** Returns the lowest application version that can apply this operation. */
+    default int version() {
+        return 1;
+    }
+
+    /** Returns whether this operation may use more memory, and so is refused above the limit. */
+    default boolean mayGrow() {
+        return false;
+    }
+
     default void writeTo(WireWriter out) {
         writeFields(out.putByte(code().code()));
     }
