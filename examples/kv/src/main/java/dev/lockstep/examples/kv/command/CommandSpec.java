@@ -2,7 +2,9 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.store.Operation;
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * Describes a Redis command.
@@ -23,6 +25,9 @@ record CommandSpec(
         int lastKey,
         int keyStep,
         Parser parser) {
+    static final String READ = "readonly";
+    static final String WRITE = "write";
+
     /** Parses arguments whose count has already been checked against the arity. */
     @FunctionalInterface
     interface Parser {
@@ -49,5 +54,10 @@ record CommandSpec(
 
     boolean acceptsCount(int args) {
         return arity < 0 ? args >= -arity : args == arity;
+    }
+
+    /** Returns a parser for a command that runs one operation. */
+    static Parser runs(Function<Arguments, Operation> operation) {
+        return (args, session) -> new Step.Run(operation.apply(args));
     }
 }

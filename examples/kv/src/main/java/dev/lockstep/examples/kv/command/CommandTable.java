@@ -20,6 +20,10 @@ public final class CommandTable {
     /** Creates the table of all commands that the server supports. */
     public static CommandTable create() {
         List<CommandSpec> specs = new ArrayList<>(KeyCommands.all());
+        specs.addAll(StringCommands.all());
+        specs.addAll(BitCommands.all());
+        specs.addAll(ExpiryCommands.all());
+        specs.addAll(ObjectCommands.all());
         specs.addAll(ConnectionCommands.all());
         specs.addAll(ServerCommands.all());
         specs.addAll(RaftCommands.all());

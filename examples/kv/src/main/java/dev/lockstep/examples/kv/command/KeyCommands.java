@@ -1,125 +1,106 @@
 package dev.lockstep.examples.kv.command;
 
+import static dev.lockstep.examples.kv.command.CommandSpec.READ;
+import static dev.lockstep.examples.kv.command.CommandSpec.WRITE;
+import static dev.lockstep.examples.kv.command.CommandSpec.runs;
+
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Condition;
-import dev.lockstep.examples.kv.store.Integers;
+import dev.lockstep.examples.kv.store.KeyRead;
+import dev.lockstep.examples.kv.store.KeyWrite;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Read;
-import dev.lockstep.examples.kv.store.SetReplyMode;
 import dev.lockstep.examples.kv.store.Write;
 import dev.lockstep.raft.model.Payload;
-import java.util.ArrayList;
+import java.math.BigInteger;
 import java.util.List;
-import java.util.OptionalLong;
-import java.util.function.Function;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
 
-/** Commands that read or write the replicated keyspace. */
+/** Commands that find, move or remove keys, whatever their values. */
 final class KeyCommands {
-    private static final String READ = "readonly";
-    private static final String WRITE = "write";
-    private static final long SECOND = 1000;
     private static final long DEFAULT_SCAN_COUNT = 10;
     private static final int MAX_PATTERN_BYTES = 1024;
+    private static final long PAST_LAST_KEY = Long.MAX_VALUE;
+    private static final Pattern CURSOR = Pattern.compile("[+-]?\\d{1,64}");
 
     private KeyCommands() {}
 
     static List<CommandSpec> all() {
-        List<CommandSpec> all = new ArrayList<>(reads());
-        all.addAll(writes());
-        return all;
-    }
-
-    private static List<CommandSpec> reads() {
         return List.of(
-                CommandSpec.ofKey("get", 2, READ, runs(w -> new Read.Find(w.key(1)))),
-                CommandSpec.ofKeys("mget", -2, READ, 1, runs(w -> new Read.FindAll(w.keys(1)))),
                 CommandSpec.ofKeys(
                         "exists", -2, READ, 1, runs(w -> new Read.CountPresent(w.keys(1)))),
-                CommandSpec.ofKey("strlen", 2, READ, runs(w -> new Read.Length(w.key(1)))),
+                CommandSpec.ofKeys(
+                        "touch", -2, READ, 1, runs(w -> new Read.CountPresent(w.keys(1)))),
                 CommandSpec.ofKey("type", 2, READ, runs(w -> new Read.TypeOf(w.key(1)))),
-                CommandSpec.ofKey("ttl", 2, READ, runs(w -> new Read.TimeToLive(w.key(1), SECOND))),
-                CommandSpec.ofKey("pttl", 2, READ, runs(w -> new Read.TimeToLive(w.key(1), 1))),
                 CommandSpec.of("keys", 2, READ, runs(w -> new Read.KeysMatching(pattern(w, 1)))),
                 CommandSpec.of("scan", -2, READ, runs(KeyCommands::scan)),
-                CommandSpec.of("dbsize", 1, READ, runs(w -> new Read.CountAll())));
-    }
-
-    private static List<CommandSpec> writes() {
-        return List.of(
-                CommandSpec.ofKey("set", -3, WRITE, runs(SetOptions::parse)),
-                CommandSpec.ofKey(
-                        "setnx",
-                        3,
-                        WRITE,
-                        runs(w -> set(w, Condition.IF_ABSENT, SetReplyMode.COUNT))),
-                CommandSpec.ofKey(
-                        "getset",
-                        3,
-                        WRITE,
-                        runs(w -> set(w, Condition.ALWAYS, SetReplyMode.OLD_VALUE))),
-                CommandSpec.ofKeys("mset", -3, WRITE, 2, runs(KeyCommands::setAll)),
+                CommandSpec.of("dbsize", 1, READ, runs(w -> new Read.CountAll())),
+                CommandSpec.of(
+                        "randomkey",
+                        1,
+                        READ,
+                        runs(w -> new KeyRead.RandomKey(ThreadLocalRandom.current().nextLong()))),
                 CommandSpec.ofKeys("del", -2, WRITE, 1, runs(w -> new Write.Delete(w.keys(1)))),
-                CommandSpec.ofKey("incr", 2, WRITE, runs(w -> new Write.Add(w.key(1), 1))),
-                CommandSpec.ofKey("decr", 2, WRITE, runs(w -> new Write.Add(w.key(1), -1))),
-                CommandSpec.ofKey(
-                        "incrby", 3, WRITE, runs(w -> new Write.Add(w.key(1), w.integer(2)))),
-                CommandSpec.ofKey(
-                        "append", 3, WRITE, runs(w -> new Write.Append(w.key(1), w.bytes(2)))),
-                CommandSpec.ofKey("expire", -3, WRITE, runs(w -> expire(w, SECOND))),
-                CommandSpec.ofKey("pexpire", -3, WRITE, runs(w -> expire(w, 1))),
-                CommandSpec.ofKey("persist", 2, WRITE, runs(w -> new Write.Persist(w.key(1)))),
-                CommandSpec.ofKey(
-                        "cas",
-                        4,
-                        WRITE,
-                        runs(w -> new Write.CompareAndSet(w.key(1), w.bytes(2), w.bytes(3)))));
+                CommandSpec.ofKeys("unlink", -2, WRITE, 1, runs(w -> new Write.Delete(w.keys(1)))),
+                new CommandSpec(
+                        "rename",
+                        3,
+                        List.of(WRITE),
+                        1,
+                        2,
+                        1,
+                        runs(w -> new KeyWrite.Rename(w.key(1), w.key(2), true))),
+                new CommandSpec(
+                        "renamenx",
+                        3,
+                        List.of(WRITE),
+                        1,
+                        2,
+                        1,
+                        runs(w -> new KeyWrite.Rename(w.key(1), w.key(2), false))),
+                new CommandSpec("copy", -3, List.of(WRITE), 1, 2, 1, runs(KeyCommands::copy)),
+                CommandSpec.of("flushdb", -1, WRITE, runs(KeyCommands::flush)),
+                CommandSpec.of("flushall", -1, WRITE, runs(KeyCommands::flush)));
     }
 
-    private static CommandSpec.Parser runs(Function<Arguments, Operation> operation) {
-        return (args, session) -> new Step.Run(operation.apply(args));
-    }
-
-    private static Operation set(Arguments args, Condition when, SetReplyMode answer) {
-        return new Write.Set(args.key(1), args.bytes(2), when, Write.Set.FOREVER, answer);
-    }
-
-    private static Operation setAll(Arguments args) {
-        if (args.size() % 2 == 0) {
-            throw CommandException.wrongArity("mset");
+    private static Operation copy(Arguments args) {
+        boolean replace = false;
+        for (int i = 3; i < args.size(); i++) {
+            switch (args.lower(i)) {
+                case "replace" -> replace = true;
+                case "db" -> checkDatabase(args.optionInteger(++i));
+                default -> throw CommandException.syntax();
+            }
         }
-        List<Write.Pair> pairs = new ArrayList<>();
-        for (int i = 1; i < args.size(); i += 2) {
-            pairs.add(new Write.Pair(args.key(i), args.bytes(i + 1)));
+        if (args.bytes(1).equals(args.bytes(2))) {
+            throw new CommandException("ERR source and destination objects are the same");
         }
-        return new Write.SetAll(pairs);
+        return new KeyWrite.Copy(args.key(1), args.key(2), replace);
     }
 
-    private static Operation expire(Arguments args, long unitMillis) {
-        long lifetimeMillis = millis(args, args.integer(2), unitMillis);
-        if (args.size() > 3) {
-            throw new CommandException("ERR Unsupported option " + args.text(3));
-        }
-        return new Write.Expire(args.key(1), lifetimeMillis);
-    }
-
-    /**
-     * Converts a time to live to milliseconds. Redis rejects values that overflow when added to its
-     * clock. Here the leader's clock is added later, so all values above about 146 million years
-     * are rejected.
-     */
-    static long millis(Arguments args, long value, long unitMillis) {
-        if (value > Long.MAX_VALUE / 2 / unitMillis || value < Long.MIN_VALUE / unitMillis) {
+    private static void checkDatabase(long index) {
+        if (index != (int) index) {
             throw new CommandException(
-                    "ERR invalid expire time in '" + args.lower(0) + "' command");
+                    "ERR value is out of range, value must between -2147483648 and 2147483647");
         }
-        return value * unitMillis;
+        if (index != 0) {
+            throw new CommandException("ERR DB index is out of range");
+        }
+    }
+
+    private static Operation flush(Arguments args) {
+        if (args.size() > 2 || (args.size() == 2 && !args.is(1, "sync") && !args.is(1, "async"))) {
+            throw CommandException.syntax();
+        }
+        return new KeyWrite.Flush();
     }
 
     private static Operation scan(Arguments args) {
         long cursor = cursor(args.bytes(1));
         long count = DEFAULT_SCAN_COUNT;
         Payload pattern = Payload.of("*");
+        boolean strings = true;
         for (int i = 2; i < args.size(); i += 2) {
             if (i + 1 == args.size()) {
                 throw CommandException.syntax();
@@ -131,11 +112,13 @@ final class KeyCommands {
                 }
             } else if (args.is(i, "match")) {
                 pattern = pattern(args, i + 1);
+            } else if (args.is(i, "type")) {
+                strings = args.is(i + 1, "string");
             } else {
                 throw CommandException.syntax();
             }
         }
-        return new Read.Scan(cursor, count, pattern);
+        return new Read.Scan(strings ? cursor : PAST_LAST_KEY, count, pattern);
     }
 
     /**
@@ -150,12 +133,13 @@ final class KeyCommands {
         return args.bytes(at);
     }
 
-    private static long cursor(Payload text) {
-        OptionalLong cursor = Integers.parse(text);
-        if (cursor.isEmpty()) {
+    /** Parses an unsigned 64-bit number. As in Redis, empty means 0 and negatives wrap around. */
+    private static long cursor(Payload bytes) {
+        String text = bytes.size() == 0 ? "0" : bytes.asString();
+        BigInteger cursor = CURSOR.matcher(text).matches() ? new BigInteger(text) : null;
+        if (cursor == null || cursor.abs().bitLength() > Long.SIZE) {
             throw new CommandException("ERR invalid cursor");
         }
-        // Redis reads a negative cursor as a huge unsigned one, past the last key.
-        return cursor.getAsLong() < 0 ? Long.MAX_VALUE : cursor.getAsLong();
+        return cursor.longValue() < 0 ? PAST_LAST_KEY : cursor.longValue();
     }
 }

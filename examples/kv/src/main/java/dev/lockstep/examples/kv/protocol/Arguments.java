@@ -94,4 +94,12 @@ public record Arguments(List<Payload> all) {
         }
         return value.getAsLong();
     }
+
+    /** Parses the integer that follows an option. A missing one is a syntax error. */
+    public long optionInteger(int at) {
+        if (at >= size()) {
+            throw CommandException.syntax();
+        }
+        return integer(at);
+    }
 }

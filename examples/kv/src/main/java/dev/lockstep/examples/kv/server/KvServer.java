@@ -3,6 +3,7 @@ package dev.lockstep.examples.kv.server;
 import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.ServerContext;
+import dev.lockstep.examples.kv.protocol.LineEndingNormalizer;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestAssembler;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
@@ -225,6 +226,7 @@ public final class KvServer implements AutoCloseable {
                         .addLast(
                                 new IdleStateHandler(
                                         true, 0, timeout.toMillis(), 0, TimeUnit.MILLISECONDS))
+                        .addLast(new LineEndingNormalizer())
                         .addLast(
                                 new RedisDecoder(
                                         MAX_LINE_BYTES, FixedRedisMessagePool.INSTANCE, true))

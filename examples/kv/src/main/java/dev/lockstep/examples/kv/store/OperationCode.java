@@ -14,6 +14,18 @@ enum OperationCode {
     SCAN(8, in -> new Read.Scan(in.readLong(), in.readLong(), in.readBytes())),
     COUNT_ALL(9, in -> new Read.CountAll()),
 
+    GET_RANGE(10, StringRead.GetRange::read),
+    GET_BIT(11, StringRead.GetBit::read),
+    COUNT_BITS(12, StringRead.CountBits::read),
+    LCS(13, StringRead.Lcs::read),
+    LCS_MATCHES(14, StringRead.LcsMatches::read),
+
+    EXPIRE_TIME(20, KeyRead.ExpireTime::read),
+    RANDOM_KEY(21, in -> new KeyRead.RandomKey(in.readLong())),
+    DUMP(22, in -> new KeyRead.Dump(in.readKey())),
+    ENCODING(23, in -> new KeyRead.Encoding(in.readKey())),
+    BY_PRESENCE(24, KeyRead.ByPresence::read),
+
     SET(32, Write.Set::read),
     SET_ALL(33, in -> new Write.SetAll(in.readList(Write.Pair::read))),
     DELETE(34, in -> new Write.Delete(in.readList(WireReader::readKey))),
@@ -22,7 +34,23 @@ enum OperationCode {
     EXPIRE(37, in -> new Write.Expire(in.readKey(), in.readLong())),
     PERSIST(38, in -> new Write.Persist(in.readKey())),
     COMPARE_AND_SET(
-            39, in -> new Write.CompareAndSet(in.readKey(), in.readBytes(), in.readBytes()));
+            39, in -> new Write.CompareAndSet(in.readKey(), in.readBytes(), in.readBytes())),
+
+    GET_AND_DELETE(40, in -> new StringWrite.GetAndDelete(in.readKey())),
+    SET_ALL_IF_ABSENT(41, in -> new StringWrite.SetAllIfAbsent(in.readList(Write.Pair::read))),
+    SET_RANGE(42, StringWrite.SetRange::read),
+    SET_BIT(43, StringWrite.SetBit::read),
+    ADD_FLOAT(44, StringWrite.AddFloat::read),
+
+    SET_UNTIL(50, ExpiryWrite.SetUntil::read),
+    EXPIRE_IF(51, ExpiryWrite.ExpireIf::read),
+    GET_AND_EXPIRE(52, ExpiryWrite.GetAndExpire::read),
+    GET_AND_PERSIST(53, in -> new ExpiryWrite.GetAndPersist(in.readKey())),
+
+    RENAME(60, KeyWrite.Rename::read),
+    COPY(61, KeyWrite.Copy::read),
+    RESTORE(62, KeyWrite.Restore::read),
+    FLUSH(63, in -> new KeyWrite.Flush());
 
     private static final OperationCode[] BY_CODE = new OperationCode[Byte.MAX_VALUE + 1];
 

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only operation, which can run either in a log entry or as a query. */
-public sealed interface Read extends Operation {
+public non-sealed interface Read extends Operation {
     Reply answer(ReadView view);
 
     @Override

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.raft.model.Payload;
 import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
@@ -16,4 +17,10 @@ interface ReadView {
 
     /** Returns the log time. */
     long nowMillis();
+
+    /** Returns the key's bytes, which are empty if the key does not exist. */
+    default Payload valueOrEmpty(Key key) {
+        StoredValue found = find(key);
+        return found == null ? Payload.EMPTY : found.value();
+    }
 }

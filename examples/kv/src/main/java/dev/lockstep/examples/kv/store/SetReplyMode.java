@@ -1,5 +1,7 @@
 package dev.lockstep.examples.kv.store;
 
+import org.jspecify.annotations.Nullable;
+
 /** The kind of reply to a set operation. The codes are stored in the log and must not change. */
 public enum SetReplyMode {
     /** OK, or nil if the condition was not met. */
@@ -27,5 +29,13 @@ public enum SetReplyMode {
         }
         throw new IllegalArgumentException(
                 "reply mode " + code + " is unknown to this version of the server");
+    }
+
+    Reply reply(boolean sets, @Nullable StoredValue old) {
+        return switch (this) {
+            case OK -> sets ? Reply.ok() : Reply.nil();
+            case OLD_VALUE -> old == null ? Reply.nil() : new Reply.Bulk(old.value());
+            case COUNT -> Reply.of(sets);
+        };
     }
 }

@@ -23,6 +23,10 @@ final class WireReader {
         return in.get();
     }
 
+    boolean readBoolean() {
+        return readByte() != 0;
+    }
+
     int readInt() {
         need(Integer.BYTES);
         return in.getInt();

@@ -16,6 +16,10 @@ public final class WireWriter {
         return this;
     }
 
+    WireWriter putBoolean(boolean value) {
+        return putByte(value ? 1 : 0);
+    }
+
     public WireWriter putInt(int value) {
         ensureCapacity(Integer.BYTES).putInt(value);
         return this;

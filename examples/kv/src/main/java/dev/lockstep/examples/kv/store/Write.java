@@ -7,7 +7,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** An operation that may change the state and therefore goes through the log. */
-public sealed interface Write extends Operation {
+public non-sealed interface Write extends Operation {
     /** A key and its new value. */
     record Pair(Key key, Payload value) {
         static Pair read(WireReader in) {
@@ -16,7 +16,7 @@ public sealed interface Write extends Operation {
     }
 
     /**
-     * SET, SETNX and GETSET.
+     * SET, SETEX, PSETEX, SETNX and GETSET.
      *
      * @param lifetimeMillis the time to live, {@link #FOREVER} for no expiry, or {@link #KEEP_TTL}
      *     to keep the current deadline
@@ -41,6 +41,11 @@ public sealed interface Write extends Operation {
         }
 
         @Override
+        public boolean mayGrow() {
+            return true;
+        }
+
+        @Override
         public void writeFields(WireWriter out) {
             out.putBytes(key.bytes()).putBytes(value).putByte(when.code());
             out.putLong(lifetimeMillis).putByte(answer.code());
@@ -52,12 +57,12 @@ public sealed interface Write extends Operation {
             boolean sets = when.holds(old != null);
             if (sets) {
                 space.put(key, new StoredValue(value, deadline(space, old)));
+                space.notify("set", key);
+                if (lifetimeMillis > 0) {
+                    space.notify("expire", key);
+                }
             }
-            return switch (answer) {
-                case OK -> sets ? Reply.ok() : Reply.nil();
-                case OLD_VALUE -> old == null ? Reply.nil() : new Reply.Bulk(old.value());
-                case COUNT -> Reply.of(sets);
-            };
+            return answer.reply(sets, old);
         }
 
         private long deadline(Keyspace space, @Nullable StoredValue old) {
@@ -78,6 +83,11 @@ public sealed interface Write extends Operation {
         }
 
         @Override
+        public boolean mayGrow() {
+            return true;
+        }
+
+        @Override
         public void writeFields(WireWriter out) {
             out.putInt(pairs.size());
             pairs.forEach(pair -> out.putBytes(pair.key().bytes()).putBytes(pair.value()));
@@ -85,15 +95,15 @@ public sealed interface Write extends Operation {
 
         @Override
         public Reply runOn(Keyspace space) {
-            pairs.forEach(
-                    pair ->
-                            space.put(
-                                    pair.key(), new StoredValue(pair.value(), StoredValue.NEVER)));
+            for (Pair pair : pairs) {
+                space.put(pair.key(), new StoredValue(pair.value(), StoredValue.NEVER));
+                space.notify("set", pair.key());
+            }
             return Reply.ok();
         }
     }
 
-    /** DEL. */
+    /** DEL and UNLINK. */
     record Delete(List<Key> keys) implements Write {
         @Override
         public OperationCode code() {
@@ -110,17 +120,25 @@ public sealed interface Write extends Operation {
         public Reply runOn(Keyspace space) {
             long removed = 0;
             for (Key key : keys) {
-                removed += space.remove(key) ? 1 : 0;
+                if (space.remove(key)) {
+                    space.notify("del", key);
+                    removed++;
+                }
             }
             return Reply.of(removed);
         }
     }
 
-    /** INCR, DECR, INCRBY. */
+    /** INCR, DECR, INCRBY and DECRBY. */
     record Add(Key key, long delta) implements Write {
         @Override
         public OperationCode code() {
             return OperationCode.ADD;
+        }
+
+        @Override
+        public boolean mayGrow() {
+            return true;
         }
 
         @Override
@@ -143,6 +161,7 @@ public sealed interface Write extends Operation {
             space.put(
                     key,
                     old == null ? new StoredValue(value, StoredValue.NEVER) : old.withValue(value));
+            space.notify("incrby", key);
             return Reply.of(after);
         }
     }
@@ -152,6 +171,11 @@ public sealed interface Write extends Operation {
         @Override
         public OperationCode code() {
             return OperationCode.APPEND;
+        }
+
+        @Override
+        public boolean mayGrow() {
+            return true;
         }
 
         @Override
@@ -173,6 +197,7 @@ public sealed interface Write extends Operation {
             space.put(
                     key,
                     old == null ? new StoredValue(value, StoredValue.NEVER) : old.withValue(value));
+            space.notify("append", key);
             return Reply.of(value.size());
         }
     }
@@ -197,6 +222,7 @@ public sealed interface Write extends Operation {
                         key,
                         old.withDeadline(
                                 StoredValue.deadlineAfter(space.nowMillis(), lifetimeMillis)));
+                space.notify(lifetimeMillis > 0 ? "expire" : "del", key);
             }
             return Reply.of(old != null);
         }
@@ -221,6 +247,7 @@ public sealed interface Write extends Operation {
                 return Reply.of(false);
             }
             space.put(key, old.withDeadline(StoredValue.NEVER));
+            space.notify("persist", key);
             return Reply.of(true);
         }
     }
@@ -230,6 +257,11 @@ public sealed interface Write extends Operation {
         @Override
         public OperationCode code() {
             return OperationCode.COMPARE_AND_SET;
+        }
+
+        @Override
+        public boolean mayGrow() {
+            return true;
         }
 
         @Override
@@ -244,6 +276,7 @@ public sealed interface Write extends Operation {
                 return Reply.of(false);
             }
             space.put(key, found.withValue(value));
+            space.notify("set", key);
             return Reply.of(true);
         }
     }

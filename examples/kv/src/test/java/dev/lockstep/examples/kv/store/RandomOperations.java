@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.value.DumpFormat;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,8 @@ final class RandomOperations {
         Payload value =
                 Payload.of(
                         random.nextBoolean() ? "" + random.nextInt(3) : "text" + random.nextInt(3));
+        boolean flag = random.nextBoolean();
+        int small = random.nextInt(16);
         return switch (code) {
             case FIND -> new Read.Find(key);
             case FIND_ALL -> new Read.FindAll(List.of(key, other));
@@ -53,6 +56,44 @@ final class RandomOperations {
             case APPEND -> new Write.Append(key, value);
             case EXPIRE -> new Write.Expire(key, random.nextInt(200) - 20);
             case PERSIST -> new Write.Persist(key);
+            case GET_RANGE -> new StringRead.GetRange(key, small - 8, random.nextLong());
+            case GET_BIT -> new StringRead.GetBit(key, small);
+            case COUNT_BITS -> new StringRead.CountBits(key, random.nextLong(), small - 8, flag);
+            case LCS -> new StringRead.Lcs(key, other, flag);
+            case LCS_MATCHES -> new StringRead.LcsMatches(key, other, small, flag);
+            case EXPIRE_TIME -> new KeyRead.ExpireTime(key, flag);
+            case RANDOM_KEY -> new KeyRead.RandomKey(random.nextLong());
+            case DUMP -> new KeyRead.Dump(key);
+            case ENCODING -> new KeyRead.Encoding(key);
+            case BY_PRESENCE ->
+                    new KeyRead.ByPresence(
+                            key, Reply.failure("ERR x"), flag ? Reply.nil() : Reply.of(small));
+            case GET_AND_DELETE -> new StringWrite.GetAndDelete(key);
+            case SET_ALL_IF_ABSENT ->
+                    new StringWrite.SetAllIfAbsent(List.of(new Write.Pair(key, value)));
+            case SET_RANGE -> new StringWrite.SetRange(key, small, value);
+            case SET_BIT -> new StringWrite.SetBit(key, small, flag);
+            case ADD_FLOAT -> new StringWrite.AddFloat(key, value);
+            case SET_UNTIL ->
+                    new ExpiryWrite.SetUntil(
+                            key,
+                            value,
+                            pick(random, Condition.values()),
+                            random.nextInt(100_000),
+                            pick(random, SetReplyMode.values()));
+            case EXPIRE_IF -> new ExpiryWrite.ExpireIf(key, random.nextLong(), flag, small);
+            case GET_AND_EXPIRE -> new ExpiryWrite.GetAndExpire(key, small, flag);
+            case GET_AND_PERSIST -> new ExpiryWrite.GetAndPersist(key);
+            case RENAME -> new KeyWrite.Rename(key, other, flag);
+            case COPY -> new KeyWrite.Copy(key, other, flag);
+            case RESTORE ->
+                    new KeyWrite.Restore(
+                            key,
+                            DumpFormat.encode(value, Integers.parse(value)),
+                            small,
+                            flag,
+                            random.nextBoolean());
+            case FLUSH -> new KeyWrite.Flush();
             case COMPARE_AND_SET -> new Write.CompareAndSet(key, value, Payload.of("swapped"));
         };
     }
