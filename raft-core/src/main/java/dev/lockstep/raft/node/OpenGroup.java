@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
+import dev.lockstep.raft.runtime.AttributeExchange;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -23,11 +24,13 @@ final class OpenGroup implements RaftGroup {
     private final GroupHandle handle;
     private final HostIdentity identity;
     private final FailStop failStop;
+    private final AttributeExchange attributes;
 
-    OpenGroup(GroupHandle handle, HostIdentity identity) {
+    OpenGroup(GroupHandle handle, HostIdentity identity, AttributeExchange attributes) {
         this.handle = handle;
         this.failStop = handle.callbacks().failStop();
         this.identity = identity;
+        this.attributes = attributes;
     }
 
     @Override
@@ -94,6 +97,11 @@ final class OpenGroup implements RaftGroup {
                         handle.unfinishedBytes(),
                         view.uncommittedBytes(),
                         view.unappliedBytes()));
+    }
+
+    @Override
+    public int lowestApplicationVersion() {
+        return attributes.lowestApplicationVersion(handle.view().configuration());
     }
 
     @Override

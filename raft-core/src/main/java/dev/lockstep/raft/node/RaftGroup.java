@@ -178,6 +178,23 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     }
 
     /**
+     * Returns the lowest {@linkplain RaftHost.Builder#applicationVersion application version} of
+     * this host and all {@link #members}, including learners and witnesses. Does not block or send
+     * messages.
+     *
+     * <p>The result drops whenever a member disconnects. Use it to decide when to propose a command
+     * that enables a version, and let the state machine remember that command. Ask on the leader or
+     * after a linearizable read, because a lagging replica may not know all members. Never ask in a
+     * state machine: replicas get different results.
+     *
+     * @return 0 if a member advertises no version or is not connected to this host, or if the
+     *     configuration is not known to be committed
+     */
+    default int lowestApplicationVersion() {
+        return 0;
+    }
+
+    /**
      * Changes the group's membership atomically (chapter 4 of the Raft dissertation). This method
      * can be called on any replica, including one that is not yet a member; the leader makes the
      * change.

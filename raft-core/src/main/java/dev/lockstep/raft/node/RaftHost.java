@@ -78,10 +78,11 @@ public final class RaftHost implements AutoCloseable {
     }
 
     /**
-     * Sets an attribute of this host, such as an address or a version, and sends it to all other
-     * hosts in the background. Attributes are not persisted.
+     * Sets an attribute of this host, such as an address or a zone, and sends it to all other hosts
+     * in the background. Attributes are not persisted.
      *
-     * @param key the attribute's name; {@code client} is reserved for the client server's address
+     * @param key the attribute's name; {@code client} is reserved for the client server's address,
+     *     and {@code application-version} for {@link Builder#applicationVersion}
      * @param value the value, or an empty string to remove the attribute
      * @throws IllegalArgumentException if the key is empty, or the host would exceed 32 attributes
      *     or 2,048 bytes of UTF-8 keys and values
@@ -138,7 +139,8 @@ public final class RaftHost implements AutoCloseable {
     }
 
     private RaftGroup groupOf(GroupHandle handle) {
-        return workers.decorate(RaftGroup.class, new OpenGroup(handle, runtime.identity()));
+        return workers.decorate(
+                RaftGroup.class, new OpenGroup(handle, runtime.identity(), runtime.attributes()));
     }
 
     private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> operation) {
@@ -537,6 +539,18 @@ public final class RaftHost implements AutoCloseable {
         /** Enables the autopilot for all groups of this host. Default: off. */
         public Builder autopilot(AutopilotOptions options) {
             autopilot = Objects.requireNonNull(options, "options");
+            return this;
+        }
+
+        /**
+         * Advertises the highest version of the application's commands and snapshots that this host
+         * supports. Default: none, which counts as 0.
+         *
+         * @throws IllegalArgumentException if the version is less than 1
+         * @see RaftGroup#lowestApplicationVersion
+         */
+        public Builder applicationVersion(int version) {
+            attributes = attributes.withApplicationVersion(version);
             return this;
         }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.RequestAttributes;
+import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
@@ -10,6 +11,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Exchanges attributes with every connected host.
@@ -42,6 +44,10 @@ public final class AttributeExchange {
     private static final class Peer {
         final NodeId node;
         volatile Map<String, String> attributes = Map.of();
+
+        /** Valid for one connection only: an unreachable host may return on older code. */
+        volatile int applicationVersion;
+
         boolean connected;
         long announcedVersion = NONE;
         long pendingRequest = NONE;
@@ -81,6 +87,21 @@ public final class AttributeExchange {
         return peer == null ? Map.of() : peer.attributes;
     }
 
+    /** Returns the lowest application version of the members, or 0 if it is not certain. */
+    public int lowestApplicationVersion(@Nullable Configuration members) {
+        if (members == null || !members.committed()) {
+            return 0; // an uncommitted removal can be undone
+        }
+        int lowest = own.applicationVersion();
+        for (ReplicaId member : members.membership().replicas()) {
+            if (!member.node().equals(self.node())) {
+                Peer peer = peers.get(member.node());
+                lowest = Math.min(lowest, peer == null ? 0 : peer.applicationVersion);
+            }
+        }
+        return lowest;
+    }
+
     private void announce() {
         version = nextId();
         peers.values().forEach(this::request);
@@ -89,6 +110,7 @@ public final class AttributeExchange {
     void connected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = true;
+        peer.applicationVersion = 0;
         peer.attributes = Map.of(); // it may have restarted, on a version that never replies
         if (version != NONE || peer.announcedVersion != NONE) {
             request(peer);
@@ -98,6 +120,7 @@ public final class AttributeExchange {
     void disconnected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = false;
+        peer.applicationVersion = 0;
         peer.pendingRequest = NONE;
     }
 
@@ -116,6 +139,7 @@ public final class AttributeExchange {
         if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
             peer.pendingRequest = NONE;
             peer.attributes = reply.attributes();
+            peer.applicationVersion = HostAttributes.applicationVersionIn(reply.attributes());
         }
     }
 

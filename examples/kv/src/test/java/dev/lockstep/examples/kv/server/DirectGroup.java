@@ -39,6 +39,7 @@ public final class DirectGroup implements RaftGroup {
     private int copies;
     private int copiesAsked;
     private boolean silent;
+    private volatile int lowestVersion = 2;
 
     public DirectGroup(StateMachine machine, Clock clock) {
         this.machine = machine;
@@ -168,6 +169,15 @@ public final class DirectGroup implements RaftGroup {
     @Override
     public long logTimeMillis() {
         return clock.wallMillis();
+    }
+
+    public void lowestApplicationVersion(int version) {
+        lowestVersion = version;
+    }
+
+    @Override
+    public int lowestApplicationVersion() {
+        return lowestVersion;
     }
 
     @Override
