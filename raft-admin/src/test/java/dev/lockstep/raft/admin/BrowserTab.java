@@ -1,0 +1,137 @@
+package dev.lockstep.raft.admin;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.gson.Gson;
+import com.google.gson.JsonObject;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Scanner;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** A tab of headless Chromium, controlled through the DevTools protocol on a pipe. */
+final class BrowserTab implements AutoCloseable {
+    private static final Gson GSON = new Gson();
+
+    private final Process process;
+    private final Scanner responses;
+    private final Path log;
+    private final Map<String, Object> session = new HashMap<>();
+    private int lastId;
+
+    /** Returns the browser that {@code CHROME_BIN} names, or else one on the path. */
+    static Optional<Path> findBrowser() {
+        String configured = System.getenv("CHROME_BIN");
+        if (configured != null) {
+            return Optional.of(Path.of(configured));
+        }
+        return Pattern.compile(File.pathSeparator)
+                .splitAsStream(System.getenv().getOrDefault("PATH", ""))
+                .flatMap(
+                        directory ->
+                                Stream.of("google-chrome", "chromium", "chromium-browser")
+                                        .map(name -> Path.of(directory, name)))
+                .filter(Files::isExecutable)
+                .findFirst();
+    }
+
+    BrowserTab(Path browser, Path directory) throws IOException {
+        // The protocol uses file descriptors 3 and 4, which ProcessBuilder cannot set up.
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                "sh",
+                                "-c",
+                                "exec \"$0\" \"$@\" 3<&0 4>&1 1>&2",
+                                browser.toString(),
+                                "--headless",
+                                "--disable-gpu",
+                                "--disable-quic",
+                                "--no-first-run",
+                                "--disable-background-networking",
+                                "--disable-component-update",
+                                "--disable-sync",
+                                "--no-proxy-server",
+                                "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                                "--user-data-dir=" + directory.resolve("profile"),
+                                "--remote-debugging-pipe",
+                                "--no-startup-window"));
+        if ("root".equals(System.getProperty("user.name"))) {
+            command.add("--no-sandbox"); // Chromium does not start as root otherwise
+        }
+        log = directory.resolve("browser.log");
+        process = new ProcessBuilder(command).redirectError(log.toFile()).start();
+        responses = new Scanner(process.getInputStream(), UTF_8).useDelimiter("\0");
+        // A test's timeout cannot interrupt a read from a browser that hangs.
+        CompletableFuture.delayedExecutor(2, TimeUnit.MINUTES).execute(this::close);
+    }
+
+    void open(String url) throws IOException {
+        JsonObject target = call("Target.createTarget", Map.of("url", "about:blank"));
+        JsonObject attached =
+                call(
+                        "Target.attachToTarget",
+                        Map.of("targetId", target.get("targetId"), "flatten", true));
+        session.put("sessionId", attached.get("sessionId"));
+        call("Page.navigate", Map.of("url", url));
+    }
+
+    /** Returns the rendered text of all matching elements, separated by commas. */
+    String text(String selector) throws IOException {
+        return evaluate("[...document.querySelectorAll('" + selector + "')].map(e => e.innerText)");
+    }
+
+    void click(String selector) throws IOException {
+        evaluate("document.querySelector('" + selector + "').click()");
+    }
+
+    void type(String selector, String text) throws IOException {
+        evaluate("document.querySelector('" + selector + "').focus()");
+        call("Input.insertText", Map.of("text", text));
+    }
+
+    private String evaluate(String expression) throws IOException {
+        return call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
+                .getAsJsonObject("result")
+                .get("value")
+                .getAsString();
+    }
+
+    private JsonObject call(String method, Map<String, ?> parameters) throws IOException {
+        Map<String, Object> request = new HashMap<>(session);
+        request.putAll(Map.of("id", ++lastId, "method", method, "params", parameters));
+        process.getOutputStream().write((GSON.toJson(request) + "\0").getBytes(UTF_8));
+        process.getOutputStream().flush();
+        while (responses.hasNext()) {
+            JsonObject response = GSON.fromJson(responses.next(), JsonObject.class);
+            if (response.has("id") && response.get("id").getAsInt() == lastId) {
+                JsonObject result = response.getAsJsonObject("result");
+                if (result == null || result.has("exceptionDetails")) {
+                    throw new IOException(request + " failed: " + response);
+                }
+                return result;
+            }
+        }
+        throw new IOException("Chromium exited: " + Files.readString(log));
+    }
+
+    @Override
+    public void close() {
+        if (process.isAlive()) {
+            List<ProcessHandle> children = process.descendants().toList();
+            process.toHandle().destroyForcibly();
+            children.forEach(ProcessHandle::destroyForcibly);
+            process.onExit().join();
+        }
+    }
+}

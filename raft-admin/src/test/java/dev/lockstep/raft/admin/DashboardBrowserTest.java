@@ -1,0 +1,181 @@
+package dev.lockstep.raft.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftGroup;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.spi.Transport;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+class DashboardBrowserTest {
+    private static final String MARKUP = "<i>broken</i> &amp; <img src=x>";
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
+    @TempDir Path directory;
+    private final Map<String, Node> nodes = new TreeMap<>();
+    private BrowserTab tab;
+
+    private record Node(RaftHost host, AdminServer admin, RaftGroup group, AtomicBoolean dead) {
+        /** Drops all further messages, so that a leader cannot hand over. */
+        void kill() throws IOException {
+            dead.set(true);
+            host.close();
+        }
+    }
+
+    @BeforeEach
+    void start() throws IOException {
+        Optional<Path> browser = BrowserTab.findBrowser();
+        assumeTrue(
+                browser.isPresent() || System.getenv("LOCKSTEP_REQUIRE_BROWSER") != null,
+                "install Chromium or set CHROME_BIN");
+        assertThat(browser).as("Chromium, which LOCKSTEP_REQUIRE_BROWSER requires").isPresent();
+        tab = new BrowserTab(browser.orElseThrow(), directory);
+        String peers = freeAddresses();
+        for (String name : List.of("n1", "n2", "n3")) {
+            AtomicBoolean dead = new AtomicBoolean();
+            AdminServer admin = AdminServer.builder().listen("127.0.0.1:0").build();
+            RaftHost host =
+                    RaftHost.builder()
+                            .cluster("test")
+                            .node(name)
+                            .peers(peers)
+                            .extension(admin)
+                            .storage(
+                                    FileStorage.in(directory.resolve(name))
+                                            .withSegmentBytes(4 << 20))
+                            .transport(silentWhen(dead))
+                            .start();
+            nodes.put(name, new Node(host, admin, host.open("orders", new FailsOnCommand()), dead));
+        }
+    }
+
+    @AfterEach
+    void stop() throws IOException {
+        if (tab != null) {
+            tab.close();
+        }
+        for (Node node : nodes.values()) {
+            node.kill();
+        }
+    }
+
+    @Test
+    void openPageFollowsTheCluster() throws IOException {
+        String leader = leaderSeenBy("n1");
+        String viewer = leader.equals("n1") ? "n2" : "n1";
+        tab.open(nodes.get(viewer).admin().url() + "/#group=orders");
+        sees("#verdict", "Healthy: tolerates 1 node failure");
+        sees("#nodes", leader + "\tReady\tLeader");
+        sees("#detail", "Caught up");
+        sees("#throughput", "entries/s");
+
+        // New groups bootstrap only while every peer is up.
+        RaftHost host = nodes.get(viewer).host();
+        List<NodeId> alone = List.of(NodeId.of(viewer));
+        for (int i = 10; i < 40; i++) {
+            host.open("g" + i, alone, new FailsOnCommand());
+        }
+        var unused =
+                host.open("zebra", alone, new FailsOnCommand()).propose(Payload.wrap(new byte[1]));
+        sees("#faults", MARKUP, "Remedy: ");
+        assertThat(tab.text("main i")).isEmpty();
+        sees("#nodes", "Leads 30 of 32");
+
+        nodes.remove(leader).kill();
+        sees("#nodes", leader + "\tDown");
+        sees("#verdict", "2 of 3 nodes responding");
+        sees("#elections", leaderSeenBy(viewer) + "\t" + leader);
+        sees("#detail", leader + "\tUnreachable");
+
+        sees("#groups a", "zebra,orders,g10,g11");
+        tab.click("#next");
+        sees("#range", "26–32 of 32");
+        tab.type("#filter", "G17");
+        SOON.untilAsserted(() -> assertThat(tab.text("#groups a")).isEqualTo("g17"));
+
+        nodes.remove(viewer).kill();
+        sees("#connection", "Node " + viewer + " is not responding");
+        sees("#connection a", nodes.keySet().iterator().next());
+    }
+
+    private void sees(String selector, String... texts) {
+        SOON.untilAsserted(() -> assertThat(tab.text(selector)).contains(texts));
+    }
+
+    private String leaderSeenBy(String node) {
+        return SOON.until(
+                        () -> nodes.get(node).group().status().leader(),
+                        leader -> leader != null && nodes.containsKey(leader.toString()))
+                .toString();
+    }
+
+    private static Transport silentWhen(AtomicBoolean dead) {
+        Transport real = NettyTransport.plaintext();
+        return (Transport)
+                Proxy.newProxyInstance(
+                        Transport.class.getClassLoader(),
+                        new Class<?>[] {Transport.class},
+                        (proxy, method, arguments) ->
+                                dead.get() && method.getName().equals("send")
+                                        ? true
+                                        : method.invoke(real, arguments));
+    }
+
+    private static String freeAddresses() throws IOException {
+        InetAddress loopback = InetAddress.getLoopbackAddress();
+        try (ServerSocket a = new ServerSocket(0, 1, loopback);
+                ServerSocket b = new ServerSocket(0, 1, loopback);
+                ServerSocket c = new ServerSocket(0, 1, loopback)) {
+            return "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
+                    .formatted(a.getLocalPort(), b.getLocalPort(), c.getLocalPort());
+        }
+    }
+
+    private static final class FailsOnCommand implements StateMachine {
+        @Override
+        public Payload apply(Command command) {
+            throw new IllegalStateException(MARKUP);
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return query;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
+    }
+}
