@@ -1,7 +1,9 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.server.KvServer;
+import dev.lockstep.examples.kv.server.MemoryLimitTicker;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.examples.kv.store.MemoryLimit;
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.config.AdminConfig;
 import dev.lockstep.raft.config.HostConfig;
@@ -29,6 +31,7 @@ public final class KvNode implements AutoCloseable {
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
+    private final MemoryLimitTicker memoryLimit;
 
     /**
      * The configuration of a node.
@@ -72,7 +75,8 @@ public final class KvNode implements AutoCloseable {
         }
     }
 
-    private KvNode(RaftHost host, RaftGroup group, KvServer server) {
+    private KvNode(RaftHost host, RaftGroup group, KvServer server, MemoryLimitTicker memoryLimit) {
+        this.memoryLimit = memoryLimit;
         this.host = host;
         this.group = group;
         this.server = server;
@@ -117,7 +121,7 @@ public final class KvNode implements AutoCloseable {
                     .forEach(self -> admin.machineName(self.host()));
             builder.extension(admin.build());
         }
-        return open(builder.start(), config.founders(), config.redis());
+        return open(builder.start(), config.founders(), config.redis(), MemoryLimit.AUTO);
     }
 
     /** Starts a node from a loaded configuration. The other parameters are as in {@link Config}. */
@@ -125,21 +129,25 @@ public final class KvNode implements AutoCloseable {
             HostConfig config,
             List<NodeId> founders,
             InetSocketAddress redis,
-            @Nullable InetSocketAddress http)
+            @Nullable InetSocketAddress http,
+            long maxMemoryBytes)
             throws IOException {
         RaftHost.Builder builder = config.hostBuilder();
         if (http != null) {
             builder.extension(AdminConfig.builder(config).listen(http).build());
         }
-        return open(builder.start(), founders, redis);
+        return open(builder.start(), founders, redis, maxMemoryBytes);
     }
 
-    private static KvNode open(RaftHost host, List<NodeId> founders, InetSocketAddress redis)
+    private static KvNode open(
+            RaftHost host, List<NodeId> founders, InetSocketAddress redis, long maxMemoryBytes)
             throws IOException {
         try {
             KvStore store = new KvStore();
             RaftGroup group = host.open(GROUP, founders, store);
-            return new KvNode(host, group, KvServer.start(group, store, Clock.SYSTEM, redis));
+            KvServer server = KvServer.start(group, store, Clock.SYSTEM, redis);
+            return new KvNode(
+                    host, group, server, new MemoryLimitTicker(host, group, store, maxMemoryBytes));
         } catch (IOException | RuntimeException e) {
             try (host) {
                 throw e;
@@ -165,6 +173,7 @@ public final class KvNode implements AutoCloseable {
     /** Stops the node. HTTP stops last, so that it reports "not ready" while the host closes. */
     @Override
     public void close() throws IOException {
+        memoryLimit.close();
         server.close();
         host.close();
     }

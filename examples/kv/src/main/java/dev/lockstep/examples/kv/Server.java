@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv;
 
 import dev.lockstep.examples.kv.command.Version;
+import dev.lockstep.examples.kv.protocol.MemorySize;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,6 +84,13 @@ public final class Server implements Callable<Integer> {
             paramLabel = "ADDRESS",
             description = "The listen address for HTTP (${DEFAULT-VALUE}).")
     private String httpBind = "";
+
+    @Option(
+            names = "--maxmemory",
+            defaultValue = "auto",
+            paramLabel = "SIZE",
+            description = "The data size above which writes fail, or 0 for none (auto, by heap).")
+    private String maxMemory = "";
 
     @Option(
             names = "--exit-with-stdin",
@@ -173,7 +182,7 @@ public final class Server implements Callable<Integer> {
                     httpPort == null
                             ? null
                             : address("--http-bind", httpBind, "--http-port", httpPort);
-            running = KvNode.start(host, founders(host.peers()), redis, http);
+            running = KvNode.start(host, founders(host.peers()), redis, http, maxMemoryBytes());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
@@ -197,6 +206,15 @@ public final class Server implements Callable<Integer> {
         }
         Thread.currentThread().join(); // blocks until a signal ends the process
         return CommandLine.ExitCode.OK;
+    }
+
+    private long maxMemoryBytes() {
+        OptionalLong bytes = MemorySize.parse(maxMemory);
+        if (bytes.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--maxmemory must be a size such as 512mb, 0 or auto: " + maxMemory);
+        }
+        return bytes.getAsLong();
     }
 
     private static void stop(NodeId node, KvNode running) {

@@ -11,6 +11,7 @@ public final class ClientSession {
     private final long id;
     private final ServerContext serverContext;
     private final ScheduledExecutorService loop;
+    private final ClientTransaction transaction = new ClientTransaction(this);
     private Payload name = Payload.EMPTY;
 
     /**
@@ -28,6 +29,10 @@ public final class ClientSession {
         this.id = id;
         this.serverContext = serverContext;
         this.loop = loop;
+    }
+
+    public ClientTransaction transaction() {
+        return transaction;
     }
 
     public long id() {

@@ -52,6 +52,15 @@ record CommandSpec(
         return new CommandSpec(name, arity, List.of(flag), 1, -1, step, parser);
     }
 
+    /** Parses the arguments. Invalid ones give an error reply. */
+    Step parse(Arguments args, ClientSession session) {
+        try {
+            return parser.parse(args, session);
+        } catch (CommandException refusal) {
+            return Step.error(refusal.error());
+        }
+    }
+
     boolean acceptsCount(int args) {
         return arity < 0 ? args >= -arity : args == arity;
     }

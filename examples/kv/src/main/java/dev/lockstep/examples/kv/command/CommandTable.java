@@ -28,6 +28,7 @@ public final class CommandTable {
         specs.addAll(ServerCommands.all());
         specs.addAll(RaftCommands.all());
         specs.addAll(WaitCommand.all());
+        specs.addAll(ClientTransaction.commands());
         specs.addAll(ServerCommands.introspection(specs));
         return new CommandTable(specs);
     }
@@ -53,9 +54,9 @@ public final class CommandTable {
             if (!spec.acceptsCount(args.size())) {
                 throw CommandException.wrongArity(spec.name());
             }
-            return spec.parser().parse(args, session);
+            return session.transaction().accept(spec, args);
         } catch (CommandException refusal) {
-            return Step.error(refusal.error());
+            return session.transaction().reject(args.lower(0), refusal.error());
         }
     }
 

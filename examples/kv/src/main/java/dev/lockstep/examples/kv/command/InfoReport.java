@@ -45,6 +45,7 @@ final class InfoReport {
         Map<String, Map<String, Object>> sections = new LinkedHashMap<>();
         sections.put("Server", server(serverContext));
         sections.put("Clients", Map.of("connected_clients", serverContext.clients().get()));
+        sections.put("Memory", memory(serverContext.store().memory()));
         sections.put("Stats", stats(serverContext));
         sections.put("Replication", Map.of("role", "master"));
         sections.put("Cluster", Map.of("cluster_enabled", 0));
@@ -61,6 +62,14 @@ final class InfoReport {
         fields.put("process_id", ProcessHandle.current().pid());
         fields.put("tcp_port", serverContext.port());
         fields.put("uptime_in_seconds", serverContext.uptimeSeconds());
+        return fields;
+    }
+
+    private static Map<String, Object> memory(KvStore.Memory memory) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("used_memory", memory.usedBytes());
+        fields.put("maxmemory", memory.limit().bytes());
+        fields.put("maxmemory_policy", "noeviction");
         return fields;
     }
 

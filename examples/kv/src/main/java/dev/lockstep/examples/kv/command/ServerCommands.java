@@ -2,17 +2,20 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.protocol.MemorySize;
 import dev.lockstep.examples.kv.store.Glob;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.examples.kv.store.MemoryLimit;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Commands that describe this node. They contact no other node, so they work without a quorum. */
+/** Commands that describe this node. Except for CONFIG SET, they work without a quorum. */
 final class ServerCommands {
     private static final String ADMIN = "admin";
 
@@ -24,7 +27,7 @@ final class ServerCommands {
                             "appendonly", "yes",
                             "appendfsync", "always",
                             "databases", "1",
-                            "maxmemory", "0",
+                            "maxmemory-policy", "noeviction",
                             "proto-max-bulk-len", Integer.toString(KvStore.MAX_VALUE_BYTES),
                             "timeout", "0"));
 
@@ -36,7 +39,8 @@ final class ServerCommands {
     static List<CommandSpec> all() {
         return List.of(
                 CommandSpec.of("info", -1, ADMIN, ServerCommands::info),
-                CommandSpec.of("config|get", -3, ADMIN, (args, session) -> configGet(args)));
+                CommandSpec.of("config|get", -3, ADMIN, ServerCommands::configGet),
+                CommandSpec.of("config|set", -4, ADMIN, (args, session) -> configSet(args)));
     }
 
     /** Returns COMMAND and its subcommands, which describe the given commands. */
@@ -86,7 +90,34 @@ final class ServerCommands {
         return new Step.Immediate(Reply.bulk(InfoReport.text(session.serverContext(), sections)));
     }
 
-    private static Step configGet(Arguments args) {
+    private static Step configSet(Arguments args) {
+        if (args.size() != 4) {
+            throw new CommandException("ERR CONFIG SET accepts one parameter and its value");
+        }
+        return switch (args.lower(2)) {
+            case "maxmemory" -> setMaxMemory(args.text(3));
+            default ->
+                    Step.error(
+                            "ERR Unknown option or number of arguments for CONFIG SET - '"
+                                    + args.text(2)
+                                    + "'");
+        };
+    }
+
+    private static Step setMaxMemory(String value) {
+        OptionalLong bytes = MemorySize.parse(value);
+        if (bytes.isEmpty()) {
+            return Step.error(
+                    "ERR CONFIG SET failed (possibly related to argument 'maxmemory')"
+                            + " - argument must be a memory value");
+        }
+        return new Step.Run(new MemoryLimit.Change(true, bytes.getAsLong()), reply -> reply, true);
+    }
+
+    private static Step configGet(Arguments args, ClientSession session) {
+        KvStore store = session.serverContext().store();
+        Map<String, String> settings = new TreeMap<>(SETTINGS);
+        settings.put("maxmemory", Long.toString(store.memory().limit().bytes()));
         Map<String, String> found = new TreeMap<>();
         int patternBytes = 0;
         for (int i = 2; i < args.size(); i++) {
@@ -98,7 +129,7 @@ final class ServerCommands {
                                 + " bytes in total)");
             }
             Glob glob = new Glob(Payload.of(args.lower(i)));
-            SETTINGS.forEach(
+            settings.forEach(
                     (name, value) -> {
                         if (glob.matches(Payload.of(name))) {
                             found.put(name, value);

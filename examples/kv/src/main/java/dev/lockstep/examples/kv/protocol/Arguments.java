@@ -20,6 +20,8 @@ public record Arguments(List<Payload> all) {
     /** The overhead of an argument in memory: two objects and a list slot. */
     static final int MEMORY_OVERHEAD_BYTES = 56;
 
+    static final int MAX_NAME_BYTES = 32;
+
     public Arguments {
         all = List.copyOf(all);
     }
@@ -32,7 +34,7 @@ public record Arguments(List<Payload> all) {
         return new Arguments(all);
     }
 
-    int logBytes() {
+    public int logBytes() {
         int sum = 0;
         for (Payload word : all) {
             sum += word.size() + LOG_OVERHEAD_BYTES;
@@ -40,7 +42,7 @@ public record Arguments(List<Payload> all) {
         return sum;
     }
 
-    long memoryBytes() {
+    public long memoryBytes() {
         return memoryBytes(logBytes(), size());
     }
 
@@ -51,6 +53,13 @@ public record Arguments(List<Payload> all) {
      */
     static long memoryBytes(long logBytes, int words) {
         return logBytes + (long) words * (MEMORY_OVERHEAD_BYTES - LOG_OVERHEAD_BYTES);
+    }
+
+    /** Returns the lower-case command name, or an empty string if it is missing or too long. */
+    public static String commandOf(List<Payload> words) {
+        return words.isEmpty() || words.get(0).size() > MAX_NAME_BYTES
+                ? ""
+                : words.get(0).asString().toLowerCase(Locale.ROOT);
     }
 
     public int size() {

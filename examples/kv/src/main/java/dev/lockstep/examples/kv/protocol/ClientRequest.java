@@ -13,8 +13,18 @@ public sealed interface ClientRequest {
         return logBytes();
     }
 
+    /** Returns the lower-case command name, or an empty string if it is unknown. */
+    default String command() {
+        return "";
+    }
+
     /** A complete request. */
     record Command(Arguments args) implements ClientRequest {
+        @Override
+        public String command() {
+            return Arguments.commandOf(args.all());
+        }
+
         @Override
         public int logBytes() {
             return args.logBytes();
@@ -27,7 +37,7 @@ public sealed interface ClientRequest {
     }
 
     /** A request discarded because of a size or memory limit. The connection stays open. */
-    record Rejected(String error) implements ClientRequest {
+    record Rejected(String command, String error) implements ClientRequest {
         @Override
         public int logBytes() {
             return error.length();

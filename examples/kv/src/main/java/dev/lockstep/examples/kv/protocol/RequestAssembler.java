@@ -52,6 +52,7 @@ public final class RequestAssembler extends MessageToMessageDecoder<RedisMessage
     private long missingWords;
     private long requestBytes;
     private @Nullable String refusal;
+    private String refusedCommand = "";
 
     /**
      * Grows to {@link #wordLength} as bytes arrive, so that a client cannot allocate memory just by
@@ -77,7 +78,9 @@ public final class RequestAssembler extends MessageToMessageDecoder<RedisMessage
     public void channelReadComplete(ChannelHandlerContext context) throws Exception {
         boolean holdsSome = missingWords > 0 && refusal == null;
         share.set(holdsSome ? Arguments.memoryBytes(requestBytes, words.size()) + wordBytes : 0);
-        if (holdsSome && memory.isFull()) {
+        // Wait for the name: a refused WATCH or MULTI must fail its transaction.
+        boolean isNamed = !words.isEmpty() || wordBytes > Arguments.MAX_NAME_BYTES;
+        if (holdsSome && isNamed && memory.isFull()) {
             refuse(RequestMemory.FULL);
         }
         super.channelReadComplete(context);
@@ -155,6 +158,7 @@ public final class RequestAssembler extends MessageToMessageDecoder<RedisMessage
 
     private void refuse(String error) {
         refusal = error;
+        refusedCommand = Arguments.commandOf(words);
         share.set(0);
         words.clear();
         word = NO_WORD;
@@ -194,7 +198,7 @@ public final class RequestAssembler extends MessageToMessageDecoder<RedisMessage
             out.add(
                     refusal == null
                             ? new ClientRequest.Command(new Arguments(words))
-                            : new ClientRequest.Rejected(refusal));
+                            : new ClientRequest.Rejected(refusedCommand, refusal));
             words.clear();
         }
     }

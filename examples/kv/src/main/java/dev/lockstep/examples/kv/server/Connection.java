@@ -92,7 +92,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             ClientRequest accepted =
                     hasCapacity || !(request instanceof ClientRequest.Command)
                             ? request
-                            : new ClientRequest.Rejected(RequestMemory.FULL);
+                            : new ClientRequest.Rejected(request.command(), RequestMemory.FULL);
             waiting.add(accepted);
             waitingBytes += accepted.memoryBytes();
             broken = request instanceof ClientRequest.ProtocolError;
@@ -135,7 +135,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             }
         }
         context.flush();
-        share.set(closing ? 0 : waitingBytes);
+        share.set(closing ? 0 : waitingBytes + session.transaction().memoryBytes());
         boolean hasCapacity = waitingBytes < MAX_WAITING_BYTES && context.channel().isWritable();
         if (!closing && context.channel().config().isAutoRead() != hasCapacity) {
             context.channel().config().setAutoRead(hasCapacity);
@@ -152,7 +152,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
 
     private PipelineBatch nextBatch() {
         PipelineBatch next = new PipelineBatch();
-        int bytes = 0;
+        int bytes = session.transaction().logBytes();
         long answerBytes = 0;
         while (!waiting.isEmpty() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
             int weight = waiting.element().logBytes();
@@ -165,7 +165,10 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             Step step = stepOf(request);
             if (step instanceof Step.Immediate known) {
                 answerBytes += known.reply().maxBytes();
-                step = replies.fits(answerBytes) ? step : Step.error(ReplyMemory.FULL);
+                step =
+                        replies.fits(answerBytes)
+                                ? step
+                                : session.transaction().drop(request.command(), ReplyMemory.FULL);
             }
             next.add(step);
         }
@@ -178,7 +181,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             return table.parse(command.args(), session);
         }
         if (request instanceof ClientRequest.Rejected refused) {
-            return Step.error(refused.error());
+            return session.transaction().drop(refused.command(), refused.error());
         }
         return new Step.Close(Reply.failure(((ClientRequest.ProtocolError) request).error()));
     }

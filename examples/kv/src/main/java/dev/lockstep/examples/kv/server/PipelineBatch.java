@@ -6,7 +6,6 @@ import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Read;
 import dev.lockstep.examples.kv.store.Reply;
-import dev.lockstep.examples.kv.store.WireWriter;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,7 +39,9 @@ final class PipelineBatch {
 
     boolean isClosed() {
         return !steps.isEmpty()
-                && (last() instanceof Step.Deferred || last() instanceof Step.Close);
+                && (last() instanceof Step.Deferred
+                        || last() instanceof Step.Close
+                        || (last() instanceof Step.Run run && run.endsBatch()));
     }
 
     boolean isAnswered() {
@@ -70,7 +71,8 @@ final class PipelineBatch {
             } else if (step instanceof Step.Close closing) {
                 append(closing.reply(), out);
             } else if (next.hasNext()) {
-                out.writeBytes(next.next());
+                ByteBuffer reply = next.next();
+                out.writeBytes(step instanceof Step.Run run ? run.onReply().apply(reply) : reply);
             } else {
                 return;
             }
@@ -86,7 +88,7 @@ final class PipelineBatch {
         if (operations.isEmpty() && last() instanceof Step.Deferred later) {
             return later.query()
                     .get()
-                    .thenApply(reply -> memory.reserve(List.of(encoded(reply)), false));
+                    .thenApply(reply -> memory.reserve(List.of(reply.encode()), false));
         }
         boolean writes = !operations.stream().allMatch(Read.class::isInstance);
         return store.run(operations, session).thenApply(replies -> memory.reserve(replies, writes));
@@ -118,17 +120,11 @@ final class PipelineBatch {
     void fail(String error, ByteBuf out) {
         writeReplies(List.of(), out);
         while (!isAnswered()) {
-            writeReplies(List.of(encoded(Reply.failure(error))), out);
+            writeReplies(List.of(Reply.failure(error).encode()), out);
         }
     }
 
-    private static ByteBuffer encoded(Reply reply) {
-        WireWriter out = new WireWriter();
-        reply.writeTo(out);
-        return out.toPayload().asByteBuffer();
-    }
-
     private static void append(Reply reply, ByteBuf out) {
-        out.writeBytes(encoded(reply));
+        out.writeBytes(reply.encode());
     }
 }

@@ -30,6 +30,12 @@ final class ExpiryAwareReadView implements ReadView {
     }
 
     @Override
+    public long revision() {
+        needsLog |= space.revision() == 0; // the first version-2 entry starts the count
+        return space.revision();
+    }
+
+    @Override
     public @Nullable StoredValue find(Key key) {
         StoredValue found = space.find(key);
         needsLog |= found != null && found.deadlineMillis() <= readerMillis;

@@ -4,9 +4,13 @@ import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -24,6 +28,26 @@ final class Keyspace implements ReadView {
     private final TreeSet<Deadline> deadlines = new TreeSet<>();
     private long nowMillis;
     private BiConsumer<String, Key> listener = (event, key) -> {};
+    private long usedBytes;
+    private MemoryLimit limit = MemoryLimit.NONE;
+    private RemovalLog removals = new RemovalLog();
+
+    /** Counts changes for WATCH. Stays 0 until {@link #enableRevisions}. */
+    private long revision;
+
+    private @Nullable UndoLog undo;
+
+    /** The state before the open transaction, and the events that wait for its commit. */
+    private static final class UndoLog {
+        final Map<Key, @Nullable StoredValue> entries = new HashMap<>();
+        final List<Map.Entry<String, Key>> events = new ArrayList<>();
+        final MemoryLimit limit;
+        long retainedBytes;
+
+        UndoLog(MemoryLimit limit) {
+            this.limit = limit;
+        }
+    }
 
     private record Deadline(long millis, Key key) implements Comparable<Deadline> {
         @Override
@@ -38,31 +62,51 @@ final class Keyspace implements ReadView {
         Keyspace copy = new Keyspace();
         copy.entries.putAll(entries); // linear time, because the source is sorted
         copy.nowMillis = nowMillis;
+        copy.revision = revision;
+        copy.limit = limit;
+        copy.removals = removals.copy();
         return copy;
     }
 
     /**
      * Writes u64 log time and u32 key count, then for each entry its key and value (each as u32
-     * length and bytes) and u64 deadline.
+     * length and bytes) and u64 deadline. Format 2 adds u64 revision to each entry, and ends with
+     * the keyspace's u64 revision, the two u64 of the {@link MemoryLimit} and the {@link
+     * RemovalLog}.
      */
-    void writeTo(DataOutputStream out) throws IOException {
+    void writeTo(DataOutputStream out, int format) throws IOException {
         out.writeLong(nowMillis);
         out.writeInt(entries.size());
         for (Map.Entry<Key, StoredValue> entry : entries.entrySet()) {
             write(entry.getKey().bytes(), out);
             write(entry.getValue().value(), out);
             out.writeLong(entry.getValue().deadlineMillis());
+            if (format > 1) {
+                out.writeLong(entry.getValue().revision());
+            }
+        }
+        if (format > 1) {
+            out.writeLong(revision);
+            out.writeLong(limit.membersBytes());
+            out.writeLong(limit.overrideBytes());
+            removals.writeTo(out);
         }
     }
 
     /** Replaces the contents with the output of {@link #writeTo}. */
-    void readFrom(DataInputStream in) throws IOException {
+    void readFrom(DataInputStream in, int format) throws IOException {
         entries.clear();
         deadlines.clear();
+        usedBytes = 0;
         nowMillis = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
-            put(Key.of(read(in)), new StoredValue(read(in), in.readLong()));
+            replace(
+                    Key.of(read(in)),
+                    new StoredValue(read(in), in.readLong(), format > 1 ? in.readLong() : 0));
         }
+        revision = format > 1 ? in.readLong() : 0;
+        limit = format > 1 ? new MemoryLimit(in.readLong(), in.readLong()) : MemoryLimit.NONE;
+        removals = format > 1 ? RemovalLog.read(in) : new RemovalLog();
     }
 
     private static void write(Payload bytes, DataOutputStream out) throws IOException {
@@ -81,8 +125,7 @@ final class Keyspace implements ReadView {
         nowMillis = Math.max(nowMillis, millis);
         while (earliestDeadlineMillis() <= nowMillis) {
             Deadline first = deadlines.first();
-            deadlines.remove(first);
-            entries.remove(first.key());
+            remove(first.key());
             notify("expired", first.key());
         }
     }
@@ -93,27 +136,109 @@ final class Keyspace implements ReadView {
             remove(key);
             return;
         }
-        forgetDeadline(key, entries.put(key, stored));
-        if (stored.isVolatile()) {
-            deadlines.add(new Deadline(stored.deadlineMillis(), key));
+        if (revision > 0) {
+            revision++;
         }
+        replace(key, new StoredValue(stored.value(), stored.deadlineMillis(), revision));
     }
 
     boolean remove(Key key) {
-        StoredValue old = entries.remove(key);
-        forgetDeadline(key, old);
-        return old != null;
+        boolean existed = replace(key, null);
+        if (existed && revision > 0) {
+            removals.add(key, ++revision);
+        }
+        return existed;
     }
 
     /** Removes all keys. */
     void clear() {
-        entries.clear();
-        deadlines.clear();
+        while (!entries.isEmpty()) {
+            remove(entries.firstKey());
+        }
+    }
+
+    /** Sets or removes an entry, and returns whether the key existed. */
+    private boolean replace(Key key, @Nullable StoredValue stored) {
+        StoredValue old = stored == null ? entries.remove(key) : entries.put(key, stored);
+        forgetDeadline(key, old);
+        if (stored != null && stored.isVolatile()) {
+            // Share the map's instance of the key, so that its bytes are in memory only once.
+            Key shared = old == null ? key : Objects.requireNonNull(entries.floorKey(key));
+            deadlines.add(new Deadline(stored.deadlineMillis(), shared));
+        }
+        long oldBytes = MemoryLimit.sizeOf(key, old);
+        usedBytes += MemoryLimit.sizeOf(key, stored) - oldBytes;
+        if (undo != null && !undo.entries.containsKey(key)) {
+            undo.entries.put(key, old);
+            undo.retainedBytes += oldBytes;
+        }
+        return old != null;
+    }
+
+    /** Opens a transaction. */
+    void begin() {
+        undo = new UndoLog(limit);
+    }
+
+    /** Ends the open transaction, if any, and reports its events. */
+    void commit() {
+        UndoLog ended = undo;
+        undo = null;
+        if (ended != null) {
+            ended.events.forEach(event -> notify(event.getKey(), event.getValue()));
+        }
+    }
+
+    /**
+     * Undoes the open transaction, if any. Its removals stay logged; at worst they fail a WATCH.
+     */
+    void rollBack() {
+        UndoLog ended = undo;
+        undo = null;
+        if (ended != null) {
+            ended.entries.forEach(this::replace);
+            limit = ended.limit;
+        }
+    }
+
+    /** Starts to count changes. All replicas must do so at the same log entry. */
+    void enableRevisions() {
+        revision = Math.max(revision, 1);
+    }
+
+    @Override
+    public long revision() {
+        return revision;
+    }
+
+    RemovalLog removals() {
+        return removals;
+    }
+
+    /** Estimates the heap that the entries use, including old values kept for a rollback. */
+    long usedBytes() {
+        return usedBytes + (undo == null ? 0 : undo.retainedBytes);
+    }
+
+    boolean isFull() {
+        return limit.isExceededBy(usedBytes);
+    }
+
+    MemoryLimit limit() {
+        return limit;
+    }
+
+    void setLimit(MemoryLimit next) {
+        limit = next;
     }
 
     /** Reports a keyspace event under its Redis name, such as {@code set}. */
     void notify(String event, Key key) {
-        listener.accept(event, key);
+        if (undo == null) {
+            listener.accept(event, key);
+        } else {
+            undo.events.add(Map.entry(event, key));
+        }
     }
 
     /** Sets the receiver of keyspace events. */

@@ -26,11 +26,13 @@ public final class KvStore implements StateMachine {
     public static final String TOO_LONG =
             "ERR string exceeds maximum allowed size (proto-max-bulk-len)";
 
-    private static final int SNAPSHOT_FORMAT = 1;
+    private static final int NEWEST_SNAPSHOT_FORMAT = 2;
 
     private final Keyspace space = new Keyspace();
     private long lastIndex;
     private volatile Counts counts = new Counts(0, 0, StoredValue.NEVER);
+    private volatile Memory memory = new Memory(0, MemoryLimit.NONE);
+    private volatile int version = 1;
 
     /**
      * Statistics published to other threads after each command.
@@ -46,6 +48,21 @@ public final class KvStore implements StateMachine {
         return counts;
     }
 
+    /** The estimated size of the data, and its limit. */
+    public record Memory(long usedBytes, MemoryLimit limit) {}
+
+    public Memory memory() {
+        return memory;
+    }
+
+    /**
+     * Returns the highest {@link Operation#version} in the applied log, which is also the snapshot
+     * format. Thread-safe.
+     */
+    public int version() {
+        return version;
+    }
+
     @Override
     public Payload apply(Command command) {
         Request request = Request.read(command.payload());
@@ -58,15 +75,27 @@ public final class KvStore implements StateMachine {
     }
 
     private Payload run(List<Operation> operations) {
+        if (version == 1 && operations.stream().anyMatch(operation -> operation.version() > 1)) {
+            version = 2;
+            space.enableRevisions();
+        }
         BatchResult answers = new BatchResult(BatchResult.LOG_BYTES);
         for (Operation operation : operations) {
             if (!answers.hasCapacity()) {
                 break;
             }
-            Reply reply = operation.runOn(space);
+            Reply reply =
+                    operation.mayGrow() && space.isFull()
+                            ? Reply.failure(MemoryLimit.OOM)
+                            : operation.runOn(space);
             if (operation instanceof Read && !answers.hasCapacityFor(reply)) {
                 break; // retried as a query, which has a higher reply limit
             }
+            if (operation instanceof Transaction && !answers.hasCapacityFor(reply)) {
+                space.rollBack();
+                break; // retried at the start of an entry, where its reply fits
+            }
+            space.commit();
             answers.add(reply);
         }
         return answers.toPayload();
@@ -87,30 +116,33 @@ public final class KvStore implements StateMachine {
     @Override
     public SnapshotSource snapshot() {
         long index = lastIndex;
+        int format = version;
         Keyspace frozen = space.copy();
         return out -> {
-            out.writeByte(SNAPSHOT_FORMAT);
+            out.writeByte(format);
             out.writeLong(index);
-            frozen.writeTo(out);
+            frozen.writeTo(out, format);
         };
     }
 
     @Override
     public void restore(DataInputStream in) throws IOException {
         int format = in.readByte();
-        if (format != SNAPSHOT_FORMAT) {
+        if (format < 1 || format > NEWEST_SNAPSHOT_FORMAT) {
             throw new IllegalStateException(
                     "unsupported snapshot format "
                             + format
-                            + "; this version reads format "
-                            + SNAPSHOT_FORMAT);
+                            + "; this version reads formats 1 to "
+                            + NEWEST_SNAPSHOT_FORMAT);
         }
         lastIndex = in.readLong();
-        space.readFrom(in);
+        space.readFrom(in, format);
+        version = format;
         count();
     }
 
     private void count() {
+        memory = new Memory(space.usedBytes(), space.limit());
         counts = new Counts(space.size(), space.volatileKeys(), space.earliestDeadlineMillis());
     }
 

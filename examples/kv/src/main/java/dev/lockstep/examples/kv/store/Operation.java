@@ -4,7 +4,7 @@ package dev.lockstep.examples.kv.store;
  * An action on the keyspace, independent of the Redis syntax that requested it. Operations are
  * stored in the log, so their behaviour must not change. New behaviour needs a new operation code.
  */
-public sealed interface Operation permits Read, Write {
+public sealed interface Operation permits MemoryLimit.Change, Transaction, Read, Write {
     OperationCode code();
 
     void writeFields(WireWriter out);

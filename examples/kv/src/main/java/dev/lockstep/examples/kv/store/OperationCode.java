@@ -50,7 +50,11 @@ enum OperationCode {
     RENAME(60, KeyWrite.Rename::read),
     COPY(61, KeyWrite.Copy::read),
     RESTORE(62, KeyWrite.Restore::read),
-    FLUSH(63, in -> new KeyWrite.Flush());
+    FLUSH(63, in -> new KeyWrite.Flush()),
+
+    REVISION(100, in -> new Read.Revision(in.readList(WireReader::readKey))),
+    TRANSACTION(101, Transaction::read),
+    LIMIT_MEMORY(102, MemoryLimit.Change::read);
 
     private static final OperationCode[] BY_CODE = new OperationCode[Byte.MAX_VALUE + 1];
 

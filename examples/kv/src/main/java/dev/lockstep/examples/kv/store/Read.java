@@ -211,6 +211,30 @@ public non-sealed interface Read extends Operation {
         }
     }
 
+    /** WATCH: returns the keyspace's revision, after any of the keys that are due have expired. */
+    record Revision(List<Key> keys) implements Read {
+        @Override
+        public OperationCode code() {
+            return OperationCode.REVISION;
+        }
+
+        @Override
+        public int version() {
+            return 2;
+        }
+
+        @Override
+        public void writeFields(WireWriter out) {
+            writeKeys(out, keys);
+        }
+
+        @Override
+        public Reply answer(ReadView view) {
+            keys.forEach(view::find);
+            return Reply.of(view.revision());
+        }
+    }
+
     /** DBSIZE. */
     record CountAll() implements Read {
         @Override

@@ -15,6 +15,9 @@ interface ReadView {
     /** Returns an unmodifiable view of the entries from the given {@link Key#hash} onward. */
     NavigableMap<Key, StoredValue> from(long hash);
 
+    /** Returns a number that increases with every change to a key. */
+    long revision();
+
     /** Returns the log time. */
     long nowMillis();
 

@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.raft.model.Payload;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /** A reply in version 2 of the Redis protocol (RESP2). */
@@ -14,6 +15,12 @@ public sealed interface Reply {
     /** Returns an upper bound on the bytes that {@link #writeTo} appends. */
     default long maxBytes() {
         return SHORT_BYTES;
+    }
+
+    default ByteBuffer encode() {
+        WireWriter out = new WireWriter();
+        writeTo(out);
+        return out.toPayload().asByteBuffer();
     }
 
     static Reply ok() {

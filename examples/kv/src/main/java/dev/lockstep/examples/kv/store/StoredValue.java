@@ -6,9 +6,14 @@ import dev.lockstep.raft.model.Payload;
  * A value and its expiry.
  *
  * @param deadlineMillis the log time at which the key expires, or {@link #NEVER}
+ * @param revision the revision of the key's last change, which {@link Keyspace#put} assigns
  */
-record StoredValue(Payload value, long deadlineMillis) {
+record StoredValue(Payload value, long deadlineMillis, long revision) {
     static final long NEVER = Long.MAX_VALUE;
+
+    StoredValue(Payload value, long deadlineMillis) {
+        this(value, deadlineMillis, 0);
+    }
 
     /**
      * Computes a deadline. The sum saturates just below {@link #NEVER}, so that the key still

@@ -71,7 +71,7 @@ class RequestAssemblerTest {
         assertThat(memory.usedBytes()).isEqualTo(70_000);
         receive("x".repeat(10_000) + "\r\n*1\r\n$4\r\nPING\r\n");
         assertThat(channel.<ClientRequest>readInbound())
-                .isEqualTo(new ClientRequest.Rejected(RequestMemory.FULL));
+                .isEqualTo(new ClientRequest.Rejected("", RequestMemory.FULL));
         assertThat(channel.<ClientRequest>readInbound())
                 .isEqualTo(new ClientRequest.Command(Arguments.of("PING")));
         others.set(0);

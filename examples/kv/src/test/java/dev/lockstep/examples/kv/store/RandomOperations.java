@@ -31,6 +31,15 @@ final class RandomOperations {
         boolean flag = random.nextBoolean();
         int small = random.nextInt(16);
         return switch (code) {
+            case REVISION -> new Read.Revision(List.of(key));
+            case TRANSACTION ->
+                    new Transaction(
+                            List.of(new Transaction.Watch(key, random.nextInt(1000))),
+                            List.of(
+                                    one(random, OperationCode.SET),
+                                    one(random, OperationCode.DELETE)));
+            case LIMIT_MEMORY ->
+                    new MemoryLimit.Change(random.nextBoolean(), random.nextInt(20_000));
             case FIND -> new Read.Find(key);
             case FIND_ALL -> new Read.FindAll(List.of(key, other));
             case COUNT_PRESENT -> new Read.CountPresent(List.of(key, other));
