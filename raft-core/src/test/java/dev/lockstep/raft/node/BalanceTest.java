@@ -21,11 +21,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Hosts share the leadership of their groups evenly, when they are asked to. */
 @Timeout(120)
+@Tag("slow")
 class BalanceTest {
     private static final int GROUPS = 30;
     private static final RaftOptions OPTIONS =

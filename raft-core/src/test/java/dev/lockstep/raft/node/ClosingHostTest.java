@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** A host that is closed hands over, lets end what it accepted, and waits for nobody for ever. */
 @Timeout(180)
+@Tag("slow")
 class ClosingHostTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
     private static final Duration PATIENCE = Duration.ofSeconds(3);
@@ -86,7 +87,6 @@ class ClosingHostTest {
     }
 
     @Test
-    @Tag("slow")
     void aDiskThatHangsIsNamedAndKeepsTheDirectory() throws Exception {
         RaftHost host = cluster.startAlone("n1");
         RaftGroup group = host.open("sum", ALONE, new SumMachine());
@@ -200,7 +200,6 @@ class ClosingHostTest {
 
     /** Whoever was asked to lead next is catching up yet. */
     @Test
-    @Tag("slow")
     void aTransferThatIsInFlightIsAwaitedAndNobodyResigns() throws Exception {
         AtomicReference<NodeId> behind = new AtomicReference<>();
         AtomicInteger heldBack = new AtomicInteger();

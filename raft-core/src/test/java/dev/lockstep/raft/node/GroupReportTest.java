@@ -19,11 +19,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** What a group tells of itself, on real threads. */
 @Timeout(60)
+@Tag("slow")
 class GroupReportTest {
     private final ThreeHosts three =
             new ThreeHosts(

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a group has ended on its host, and what belongs to it is the application's again. */
 @Timeout(120)
+@Tag("slow")
 class StoppedGroupTest {
     private static final List<NodeId> ALONE = List.of(NodeId.of("n1"));
 

@@ -33,12 +33,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A state machine with a database of its own, on real threads, files and sockets. */
 @Timeout(180)
+@Tag("slow")
 class DurableMachineTest {
     private static final RaftOptions OPTIONS =
             RaftOptions.defaults()

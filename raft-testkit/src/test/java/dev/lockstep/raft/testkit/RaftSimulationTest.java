@@ -81,6 +81,7 @@ class RaftSimulationTest {
     }
 
     @Test
+    @Tag("slow")
     void theWireCodecChangesNothingButTheTime() {
         FaultPlan plan = FaultPlan.of(3, new SeededRandom(7));
         FaultPlan coded =

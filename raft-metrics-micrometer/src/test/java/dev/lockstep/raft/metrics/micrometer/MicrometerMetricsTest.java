@@ -34,6 +34,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -257,6 +258,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void theLagOfTheSlowestReplicaShows() throws Exception {
         start(true);
         int leader = leader();
@@ -267,6 +269,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void metersOfARemovedMemberAreUnregistered() throws Exception {
         start(true);
         int leader = leader();
@@ -306,6 +309,7 @@ class MicrometerMetricsTest {
     }
 
     @Test
+    @Tag("slow")
     void withoutTheirTagAllGroupsShareTheirMeters() throws Exception {
         start(false);
         RaftGroup second = null;

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What only looks changes nothing, finds every damage, and keeps out of a live directory. */
 @Timeout(180)
+@Tag("slow")
 class InspectionTest {
     private static final int BLOCK = 512;
 
@@ -101,7 +102,6 @@ class InspectionTest {
     }
 
     @Test
-    @Tag("slow")
     void everyDamagedBlockOfTheLogIsNamed() throws Exception {
         fill();
         Path segment = at("n1").resolve("wal-0000000000000001.log");
@@ -135,7 +135,6 @@ class InspectionTest {
     }
 
     @Test
-    @Tag("slow")
     void everyDamagedByteOfASnapshotAndOfTheIdentityIsFound() throws Exception {
         fill();
         Path snapshot;

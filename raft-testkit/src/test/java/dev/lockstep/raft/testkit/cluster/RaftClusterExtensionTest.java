@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -263,6 +264,7 @@ class RaftClusterExtensionTest {
     /** Nothing else would ever end it. */
     @Test
     @Timeout(60)
+    @Tag("slow")
     void blockedTestIsReleasedAndFails() {
         List<Throwable> failures = failures(StuckFixture.class);
         assertThat(failures).hasSize(1);

@@ -16,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One node after the other is stopped and started again, while a client goes on. */
@@ -161,6 +162,7 @@ class RollingRestartTest {
 
     /** On a busy machine threads wait, too. */
     @Test
+    @Tag("slow")
     void onRealThreadsNoWriteIsLostOrDoubledAndThePauseIsShort() {
         try (RaftCluster cluster = RaftCluster.real(3)) {
             restartEach(cluster, 5 * ELECTION_MILLIS);

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -35,6 +36,7 @@ class FuzzRegressionTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("targets")
+    @Tag("slow")
     void mutationsOfTheSeedsBreakNothing(String name, Consumer<byte[]> target, List<byte[]> seeds) {
         target.accept(new byte[0]);
         seeds.forEach(seed -> target.accept(seed.clone()));

@@ -34,6 +34,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -92,6 +93,7 @@ class FrameCodecTest {
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {6, 7})
+    @Tag("slow")
     void corruptFramesFailOnlyWithDecodingErrors(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < 20_000; i++) {

@@ -23,9 +23,11 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Where a node is may change, and needn't be known to everybody: who comes says where it is. */
+@Tag("slow")
 class AddressesTest extends LeakChecked {
     private final TestNet net = new TestNet();
 
