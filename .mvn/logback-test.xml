@@ -9,6 +9,8 @@
     </appender>
     <!-- The storage tests corrupt thousands of logs, and each corruption is logged. -->
     <logger name="dev.lockstep.raft.storage" level="${lockstep.log:-OFF}"/>
+    <!-- The bank logs a retry for each failure that its tests inject. -->
+    <logger name="dev.lockstep.examples.bank" level="${lockstep.log:-ERROR}"/>
     <root level="${lockstep.log:-WARN}">
         <appender-ref ref="stderr"/>
     </root>

@@ -22,6 +22,7 @@
         <module>guide</module>
         <module>kv</module>
         <module>scheduler</module>
+        <module>bank</module>
     </modules>
 
     <properties>

@@ -59,6 +59,12 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>example-bank</artifactId>
+            <version>${project.version}</version>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>example-map</artifactId>
             <version>${project.version}</version>
             <scope>test</scope>
