@@ -102,7 +102,22 @@ class UpgradeIT {
         restart(first, current, last); // a released leader catches up a current follower
         restart(last, released, first); // and the other way round
         restart(nodes.get(1), current, last);
+        assertThat(newCommand(first))
+                .isInstanceOfSatisfying(
+                        Outcome.NotDone.class,
+                        refused ->
+                                assertThat(refused.why()).contains("needs application version 2"));
+        load.awaitProgress(List.of(last), WRITES); // the released replica has not halted
         restart(last, current, first);
+        assertThat(newCommand(last)).isEqualTo(new Outcome.Done<>(0L));
+
+        // A restarted node has never heard from the member that is down.
+        last.kill();
+        first.kill();
+        cluster.start(first);
+        load.awaitProgress(List.of(first), WRITES);
+        assertThat(newCommand(first)).isEqualTo(new Outcome.Done<>(0L));
+        cluster.start(last);
 
         assertThat(load.check(nodes).keys()).isPositive();
         assertThat(load.acknowledgedWrites()).isGreaterThan(20 * WRITES);
@@ -119,6 +134,13 @@ class UpgradeIT {
         cluster.start(node);
         cluster.awaitCaughtUp(node);
         load.awaitProgress(nodes, WRITES);
+    }
+
+    /** Sends a version 2 write that leaves the keys unchanged. */
+    private static Outcome<Object> newCommand(ScriptedNode node) {
+        try (NodeClient client = node.client()) {
+            return client.command("COPY", "missing", "copy");
+        }
     }
 
     private static void snapshot(List<ScriptedNode> nodes) {

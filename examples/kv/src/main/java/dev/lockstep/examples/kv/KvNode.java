@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class KvNode implements AutoCloseable {
     static final String GROUP = "kv";
 
+    /** The highest version of operations and snapshots that this server supports. */
+    static final int APPLICATION_VERSION = 2;
+
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
@@ -113,6 +116,7 @@ public final class KvNode implements AutoCloseable {
                         .peers(config.peers())
                         .storage(config.storage())
                         .transport(transport)
+                        .applicationVersion(APPLICATION_VERSION)
                         .options(config.options());
         if (config.http() != null) {
             AdminServer.Builder admin = AdminServer.builder().listen(config.http());
@@ -127,12 +131,13 @@ public final class KvNode implements AutoCloseable {
     /** Starts a node from a loaded configuration. The other parameters are as in {@link Config}. */
     static KvNode start(
             HostConfig config,
+            int applicationVersion,
             List<NodeId> founders,
             InetSocketAddress redis,
             @Nullable InetSocketAddress http,
             long maxMemoryBytes)
             throws IOException {
-        RaftHost.Builder builder = config.hostBuilder();
+        RaftHost.Builder builder = config.hostBuilder().applicationVersion(applicationVersion);
         if (http != null) {
             builder.extension(AdminConfig.builder(config).listen(http).build());
         }

@@ -93,6 +93,12 @@ public final class Server implements Callable<Integer> {
     private String maxMemory = "";
 
     @Option(
+            names = "--application-version",
+            paramLabel = "N",
+            description = "1 keeps rollback possible by not enabling version 2 (${DEFAULT-VALUE}).")
+    private int applicationVersion = KvNode.APPLICATION_VERSION;
+
+    @Option(
             names = "--exit-with-stdin",
             fallbackValue = "true", // do not toggle a value from the config file
             description = "Stop when standard input closes, as when the parent process exits.")
@@ -182,7 +188,14 @@ public final class Server implements Callable<Integer> {
                     httpPort == null
                             ? null
                             : address("--http-bind", httpBind, "--http-port", httpPort);
-            running = KvNode.start(host, founders(host.peers()), redis, http, maxMemoryBytes());
+            running =
+                    KvNode.start(
+                            host,
+                            applicationVersion(),
+                            founders(host.peers()),
+                            redis,
+                            http,
+                            maxMemoryBytes());
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
@@ -227,6 +240,17 @@ public final class Server implements Callable<Integer> {
                     node,
                     e.toString());
         }
+    }
+
+    private int applicationVersion() {
+        if (applicationVersion < 1 || applicationVersion > KvNode.APPLICATION_VERSION) {
+            throw new IllegalArgumentException(
+                    "--application-version must be 1 to "
+                            + KvNode.APPLICATION_VERSION
+                            + ": "
+                            + applicationVersion);
+        }
+        return applicationVersion;
     }
 
     private List<NodeId> founders(List<PeerAddress> addresses) {

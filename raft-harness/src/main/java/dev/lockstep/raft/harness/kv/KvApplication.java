@@ -37,20 +37,26 @@ public final class KvApplication implements Application {
     @Override
     public List<String> launcher(Version version) {
         List<Path> entries = version == Version.PREVIOUS ? previousClassPath : classPath;
-        return List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx384m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1", // nodes restart often
-                "-XX:-UsePerfData",
-                "-XX:+ExitOnOutOfMemoryError",
-                "-ea:dev.lockstep...",
-                "-cp",
-                entries.stream()
-                        .map(entry -> entry.toAbsolutePath().toString())
-                        .collect(Collectors.joining(File.pathSeparator)),
-                "dev.lockstep.examples.kv.Server",
-                "--exit-with-stdin");
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-Xmx384m",
+                                "-XX:+UseSerialGC",
+                                "-XX:TieredStopAtLevel=1", // nodes restart often
+                                "-XX:-UsePerfData",
+                                "-XX:+ExitOnOutOfMemoryError",
+                                "-ea:dev.lockstep...",
+                                "-cp",
+                                entries.stream()
+                                        .map(entry -> entry.toAbsolutePath().toString())
+                                        .collect(Collectors.joining(File.pathSeparator)),
+                                "dev.lockstep.examples.kv.Server",
+                                "--exit-with-stdin"));
+        if (version == Version.CURRENT && hasPreviousVersion()) {
+            command.add("--application-version=1"); // the upgrade nemesis also rolls back
+        }
+        return List.copyOf(command);
     }
 
     @Override

@@ -49,6 +49,9 @@ public final class KvImage {
         }
         if (!previousClassPath.isEmpty()) {
             builder.previousImage(build(module, base, previousClassPath));
+            // The upgrade nemesis also rolls back.
+            builder.environment(
+                    Map.of("JAVA_TOOL_OPTIONS", JAVA_OPTIONS, "LOCKSTEP_APPLICATION_VERSION", "1"));
         }
         return builder.build();
     }

@@ -34,6 +34,12 @@ final class ReplicatedStore {
      * @return the encoded replies; operations beyond the last reply were not run
      */
     CompletableFuture<List<ByteBuffer>> run(List<Operation> operations, ClientSession session) {
+        return new VersionGate(group, session.serverContext().store())
+                .run(operations, allowed -> execute(allowed, session));
+    }
+
+    private CompletableFuture<List<ByteBuffer>> execute(
+            List<Operation> operations, ClientSession session) {
         List<Read> reads =
                 operations.stream().filter(Read.class::isInstance).map(Read.class::cast).toList();
         if (reads.size() < operations.size()) {
