@@ -36,7 +36,8 @@ final class SpringConsumer {
             nodes.start(node -> MicrometerMetrics.builder(registry, node).histograms().build());
             nodes.runScenario();
 
-            Timer syncs = registry.get("lockstep.log.write").tag("node", "n1").timer();
+            Timer syncs =
+                    registry.get("lockstep.log.write").tag("node", nodes.runningNode()).timer();
             assert syncs.count() > 0 : "no sync was recorded";
             assert syncs.takeSnapshot().histogramCounts().length > 0 : "the timer has no buckets";
         }

@@ -62,6 +62,11 @@ final class ThreeNodes implements AutoCloseable {
         writeAndRead();
     }
 
+    /** Returns a node that the scenario has not stopped. */
+    String runningNode() {
+        return hosts.get(0).identity().node().value();
+    }
+
     private void writeAndRead() throws Exception {
         RaftGroup leader = replicas.get(awaitLeader());
         List<CompletableFuture<Payload>> writes = new ArrayList<>();
