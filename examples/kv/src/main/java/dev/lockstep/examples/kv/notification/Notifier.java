@@ -1,0 +1,59 @@
+package dev.lockstep.examples.kv.notification;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.EventSink;
+
+/**
+ * Publishes the events that {@code notify-keyspace-events} selects. The setting is replicated state,
+ * because every replica must publish the same events.
+ */
+public final class Notifier {
+    private volatile EventClasses classes = EventClasses.NONE;
+
+    /** The last value that came from a server's startup option. */
+    private EventClasses option = EventClasses.NONE;
+
+    private EventSink sink = EventSink.DISCARD;
+
+    /** Sets the sink of the command that is about to be applied. */
+    public void publishTo(EventSink events) {
+        sink = events;
+    }
+
+    public void publish(String event, Payload key) {
+        if (classes.includes(event)) {
+            if (classes.has('K')) {
+                sink.publish(Notification.KEYSPACE + event, key);
+            }
+            if (classes.has('E')) {
+                sink.publish(Notification.KEYEVENT + event, key);
+            }
+        }
+    }
+
+    public EventClasses classes() {
+        return classes;
+    }
+
+    public void set(EventClasses wanted) {
+        classes = wanted;
+    }
+
+    /** Applies a startup option only if it changed, so that a restart does not undo CONFIG SET. */
+    public void setFromOption(EventClasses wanted) {
+        if (!wanted.equals(option)) {
+            option = wanted;
+            classes = wanted;
+        }
+    }
+
+    /** Returns the state for a snapshot: the option's bits, then the setting's. Initially 0. */
+    public long state() {
+        return ((long) option.bits() << Integer.SIZE) | classes.bits();
+    }
+
+    public void restore(long state) {
+        option = new EventClasses((int) (state >>> Integer.SIZE));
+        classes = new EventClasses((int) state);
+    }
+}
