@@ -33,7 +33,8 @@ spec:
     matchLabels:
       app.kubernetes.io/name: lockstep-kv
 ---
-# Without TLS, anyone who reaches the Raft port can impersonate a node. Redis clients are never authenticated.
+# Without TLS, anyone who reaches the Raft port can impersonate a node. Redis clients need no password unless you set
+# LOCKSTEP_REQUIREPASS from a Secret. The probes use HTTP and work either way.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

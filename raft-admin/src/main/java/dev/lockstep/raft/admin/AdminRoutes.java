@@ -10,6 +10,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -34,11 +35,15 @@ final class AdminRoutes implements AutoCloseable {
     private final AdminApi api;
     private volatile boolean stopped;
 
-    AdminRoutes(RaftHost host, AdminApi api, Supplier<String> metrics) {
+    AdminRoutes(
+            RaftHost host,
+            List<Supplier<List<String>>> readinessChecks,
+            AdminApi api,
+            Supplier<String> metrics) {
         this.host = host;
         this.api = api;
         routes.put("/live", probe("live", () -> host.health().notLive()));
-        routes.put("/ready", probe("ready", this::notReady));
+        routes.put("/ready", probe("ready", () -> notReady(readinessChecks)));
         SharedCall<Response> scrapes =
                 new SharedCall<>(
                         () ->
@@ -70,9 +75,10 @@ final class AdminRoutes implements AutoCloseable {
         scraper.shutdown();
     }
 
-    private List<String> notReady() {
+    private List<String> notReady(List<Supplier<List<String>>> checks) {
         boolean noGroup = host.groups().isEmpty(); // read first: a group may open in between
-        List<String> reasons = host.health().notReady();
+        List<String> reasons = new ArrayList<>(host.health().notReady());
+        checks.forEach(check -> reasons.addAll(check.get()));
         return reasons.isEmpty() && noGroup ? List.of("no group is open") : reasons;
     }
 

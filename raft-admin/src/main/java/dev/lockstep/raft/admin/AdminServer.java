@@ -20,6 +20,7 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
@@ -51,6 +52,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     private final boolean metricsPerGroup;
     private final ActivityRecorder recorder = new ActivityRecorder(Clock.SYSTEM);
     private final AtomicBoolean closed = new AtomicBoolean();
+    private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
     private volatile @Nullable NodeMetrics meters;
     private volatile @Nullable AdminRoutes routes;
     private volatile @Nullable HttpServer http;
@@ -81,6 +83,16 @@ public final class AdminServer implements HostExtension, AutoCloseable {
     /** Returns the advertised base URL, or an empty string before the host has started. */
     public String url() {
         return url;
+    }
+
+    /**
+     * Adds a condition to {@code /ready}, such as that the application's port is bound. Add it
+     * before opening the first group, so that the host is never ready without it.
+     *
+     * @param reasons returns why the application is not ready, or an empty list; must not block
+     */
+    public void addReadinessCheck(Supplier<List<String>> reasons) {
+        readinessChecks.add(Objects.requireNonNull(reasons, "reasons"));
     }
 
     @Override
@@ -124,6 +136,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         routes =
                 new AdminRoutes(
                         host,
+                        readinessChecks,
                         new AdminApi(
                                 host,
                                 recorder,

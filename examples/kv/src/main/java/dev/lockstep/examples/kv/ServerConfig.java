@@ -103,6 +103,15 @@ final class ServerConfig implements IDefaultValueProvider {
         return argument instanceof OptionSpec option ? defaults.get(option.longestName()) : null;
     }
 
+    /** Refuses an option that is in the file or the environment, but expands to nothing. */
+    void requireValueIfGiven(String... names) {
+        for (String name : names) {
+            if (defaults.containsKey(name) && command.findOption(name).getValue() == null) {
+                throw new IllegalArgumentException(name + " refers to a variable that is not set");
+            }
+        }
+    }
+
     /** Applies the entries that have a command-line option, and returns the others. */
     private Map<String, String> takeOptions(Map<String, String> values, String source) {
         Map<String, String> others = new TreeMap<>(values);

@@ -12,6 +12,8 @@ public final class ClientSession {
     private final ServerContext serverContext;
     private final ScheduledExecutorService loop;
     private final ClientTransaction transaction = new ClientTransaction(this);
+    private final Authentication authentication;
+    private final Subscriber subscriber;
     private Payload name = Payload.EMPTY;
 
     /**
@@ -29,6 +31,8 @@ public final class ClientSession {
         this.id = id;
         this.serverContext = serverContext;
         this.loop = loop;
+        this.authentication = new Authentication(serverContext.settings().password());
+        this.subscriber = new Subscriber(serverContext, loop);
     }
 
     public ClientTransaction transaction() {
@@ -70,6 +74,7 @@ public final class ClientSession {
 
     public void close() {
         closed = true;
+        subscriber.close();
     }
 
     /** Returns the client's name, which is empty until set. */
@@ -91,5 +96,21 @@ public final class ClientSession {
             }
         }
         name = wanted;
+    }
+
+    public Authentication authentication() {
+        return authentication;
+    }
+
+    public Subscriber subscriber() {
+        return subscriber;
+    }
+
+    /** Returns to the state of a new connection. */
+    void reset() {
+        transaction().reset();
+        subscriber.reset();
+        authentication.reset();
+        name = Payload.EMPTY;
     }
 }

@@ -25,6 +25,7 @@ public final class CommandTable {
         specs.addAll(ExpiryCommands.all());
         specs.addAll(ObjectCommands.all());
         specs.addAll(ConnectionCommands.all());
+        specs.addAll(Subscriber.commands());
         specs.addAll(ServerCommands.all());
         specs.addAll(RaftCommands.all());
         specs.addAll(WaitCommand.all());
@@ -50,10 +51,12 @@ public final class CommandTable {
 
     public Step parse(Arguments args, ClientSession session) {
         try {
+            session.authentication().check(args);
             CommandSpec spec = find(args);
             if (!spec.acceptsCount(args.size())) {
                 throw CommandException.wrongArity(spec.name());
             }
+            session.subscriber().check(spec.name());
             return session.transaction().accept(spec, args);
         } catch (CommandException refusal) {
             return session.transaction().reject(args.lower(0), refusal.error());

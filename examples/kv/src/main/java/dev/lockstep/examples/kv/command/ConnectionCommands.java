@@ -4,6 +4,7 @@ import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
 import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.model.Payload;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -16,7 +17,10 @@ final class ConnectionCommands {
 
     static List<CommandSpec> all() {
         return List.of(
-                CommandSpec.of("ping", -1, FAST, (args, session) -> ping(args)),
+                CommandSpec.of("ping", -1, FAST, ConnectionCommands::ping),
+                CommandSpec.of(
+                        "auth", -2, FAST, (args, session) -> session.authentication().auth(args)),
+                CommandSpec.of("reset", 1, FAST, (args, session) -> reset(session)),
                 CommandSpec.of(
                         "echo", 2, FAST, (args, session) -> answer(new Reply.Bulk(args.bytes(1)))),
                 CommandSpec.of("select", 2, FAST, (args, session) -> select(args)),
@@ -33,9 +37,18 @@ final class ConnectionCommands {
         return new Step.Immediate(reply);
     }
 
-    private static Step ping(Arguments args) {
+    private static Step reset(ClientSession session) {
+        session.reset();
+        return answer(new Reply.Status("RESET"));
+    }
+
+    private static Step ping(Arguments args, ClientSession session) {
         if (args.size() > 2) {
             throw CommandException.wrongArity("ping");
+        }
+        if (session.subscriber().isSubscribed()) {
+            Reply text = args.size() == 1 ? Reply.bulk("") : new Reply.Bulk(args.bytes(1));
+            return answer(new Reply.Array(List.of(Reply.bulk("pong"), text)));
         }
         return answer(args.size() == 1 ? new Reply.Status("PONG") : new Reply.Bulk(args.bytes(1)));
     }
@@ -59,13 +72,7 @@ final class ConnectionCommands {
                 throw new CommandException("NOPROTO unsupported protocol version");
             }
         }
-        for (int i = 2; i < args.size(); i += 2) {
-            if (!args.is(i, "setname") || i + 1 == args.size()) {
-                throw new CommandException(
-                        "ERR Syntax error in HELLO option '" + args.text(i) + "'");
-            }
-            session.rename(args.bytes(i + 1));
-        }
+        applyHelloOptions(args, session);
         return answer(
                 new Reply.Array(
                         List.of(
@@ -83,6 +90,28 @@ final class ConnectionCommands {
                                 Reply.bulk("master"),
                                 Reply.bulk("modules"),
                                 new Reply.Array(List.of()))));
+    }
+
+    private static void applyHelloOptions(Arguments args, ClientSession session) {
+        Payload name = session.name();
+        int at = 2;
+        while (at < args.size()) {
+            if (args.is(at, "auth") && at + 2 < args.size()) {
+                session.authentication().logIn(args.text(at + 1), args.bytes(at + 2));
+                at += 3;
+            } else if (args.is(at, "setname") && at + 1 < args.size()) {
+                name = args.bytes(at + 1);
+                at += 2;
+            } else {
+                throw new CommandException(
+                        "ERR Syntax error in HELLO option '" + args.text(at) + "'");
+            }
+        }
+        if (!session.authentication().isComplete()) {
+            throw new CommandException(
+                    "NOAUTH Authentication required. Use AUTH, or HELLO 2 AUTH <user> <pass>.");
+        }
+        session.rename(name);
     }
 
     private static Step getName(ClientSession session) {

@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.command;
 
+import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
 import dev.lockstep.examples.kv.protocol.MemorySize;
@@ -7,6 +8,7 @@ import dev.lockstep.examples.kv.store.Glob;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.examples.kv.store.MemoryLimit;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.examples.kv.store.Write;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -95,6 +97,7 @@ final class ServerCommands {
             throw new CommandException("ERR CONFIG SET accepts one parameter and its value");
         }
         return switch (args.lower(2)) {
+            case EventClasses.SETTING -> selectEvents(args.text(3));
             case "maxmemory" -> setMaxMemory(args.text(3));
             default ->
                     Step.error(
@@ -102,6 +105,19 @@ final class ServerCommands {
                                     + args.text(2)
                                     + "'");
         };
+    }
+
+    private static Step selectEvents(String value) {
+        try {
+            return new Step.Run(
+                    new Write.SelectEvents(EventClasses.parse(value), false), reply -> reply, true);
+        } catch (IllegalArgumentException e) {
+            return Step.error(
+                    "ERR CONFIG SET failed (possibly related to argument '"
+                            + EventClasses.SETTING
+                            + "') - "
+                            + e.getMessage());
+        }
     }
 
     private static Step setMaxMemory(String value) {
@@ -117,6 +133,7 @@ final class ServerCommands {
     private static Step configGet(Arguments args, ClientSession session) {
         KvStore store = session.serverContext().store();
         Map<String, String> settings = new TreeMap<>(SETTINGS);
+        settings.put(EventClasses.SETTING, store.eventClasses().toString());
         settings.put("maxmemory", Long.toString(store.memory().limit().bytes()));
         Map<String, String> found = new TreeMap<>();
         int patternBytes = 0;

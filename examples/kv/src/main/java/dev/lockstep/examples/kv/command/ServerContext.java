@@ -20,6 +20,8 @@ public final class ServerContext {
     private final AtomicLong commands = new AtomicLong();
     private final RequestMemory requests;
     private final ReplyMemory replies;
+    private final ClientSettings settings;
+    private final NotificationOption notificationOption;
 
     public ServerContext(
             RaftGroup group,
@@ -27,6 +29,18 @@ public final class ServerContext {
             Clock clock,
             RequestMemory requests,
             ReplyMemory replies) {
+        this(group, store, clock, requests, replies, ClientSettings.DEFAULTS);
+    }
+
+    public ServerContext(
+            RaftGroup group,
+            KvStore store,
+            Clock clock,
+            RequestMemory requests,
+            ReplyMemory replies,
+            ClientSettings settings) {
+        this.settings = settings;
+        this.notificationOption = new NotificationOption(group, store, settings.notifications());
         this.requests = requests;
         this.replies = replies;
         this.group = group;
@@ -81,5 +95,13 @@ public final class ServerContext {
 
     public ReplyMemory replies() {
         return replies;
+    }
+
+    public ClientSettings settings() {
+        return settings;
+    }
+
+    public NotificationOption notificationOption() {
+        return notificationOption;
     }
 }

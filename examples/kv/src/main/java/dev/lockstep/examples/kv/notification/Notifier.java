@@ -4,8 +4,8 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventSink;
 
 /**
- * Publishes the events that {@code notify-keyspace-events} selects. The setting is replicated state,
- * because every replica must publish the same events.
+ * Publishes the events that {@code notify-keyspace-events} selects. The setting is replicated
+ * state, because every replica must publish the same events.
  */
 public final class Notifier {
     private volatile EventClasses classes = EventClasses.NONE;

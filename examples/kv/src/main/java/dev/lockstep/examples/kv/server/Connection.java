@@ -3,12 +3,14 @@ package dev.lockstep.examples.kv.server;
 import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.Step;
+import dev.lockstep.examples.kv.command.Subscriber;
 import dev.lockstep.examples.kv.protocol.ClientRequest;
 import dev.lockstep.examples.kv.protocol.ErrorReplies;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.Reply;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +24,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,6 +51,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     private static final int SMALL_BYTES = 4 * 1024;
 
     private static final int MAX_BATCH_REQUESTS = 1024;
+
+    /** A subscriber with more unread bytes is disconnected, as in Redis. */
+    private static final int MAX_SUBSCRIBER_BYTES = 32 * 1024 * 1024;
 
     private final CommandTable table;
     private final ReplicatedStore store;
@@ -79,6 +85,11 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         this.share = session.serverContext().requests().new Share();
         this.replies = session.serverContext().replies();
         this.maxBatchBytes = maxBatchBytes;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        session.subscriber().attach(new SubscriberOutput(context));
     }
 
     @Override
@@ -293,6 +304,11 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         if (closing) {
             return;
         }
+        if (cause.getCause() instanceof SSLException) {
+            // The message is not logged: it can quote a password that was sent in plaintext.
+            disconnect(context, "TLS failed with " + cause.getCause().getClass().getSimpleName());
+            return;
+        }
         if (cause instanceof DecoderException && cause.getCause() != null) {
             channelRead0(
                     context,
@@ -309,5 +325,48 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         }
         closing = true; // the batch may have taken effect, so it must not be retried
         context.close();
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
+    private void disconnect(ChannelHandlerContext context, String reason) {
+        if (!closing) {
+            log.info("Disconnecting client {}: {}", session.id(), reason);
+            closing = true;
+            context.close();
+        }
+    }
+
+    /** Writes notifications, which share the memory budget of replies. */
+    private final class SubscriberOutput implements Subscriber.Output {
+        private final ChannelHandlerContext context;
+
+        SubscriberOutput(ChannelHandlerContext context) {
+            this.context = context;
+        }
+
+        @Override
+        public void push(Reply reply) {
+            long unread = unsentBytes + reply.maxBytes();
+            if (unread > MAX_SUBSCRIBER_BYTES || !replies.fits(unread)) {
+                disconnect("it reads its notifications too slowly");
+            }
+            if (!closing) {
+                ByteBuf out = Unpooled.wrappedBuffer(reply.encode());
+                long bytes = out.readableBytes();
+                replies.add(bytes);
+                unsentBytes += bytes;
+                context.write(out).addListener(done -> sent(context, done, bytes));
+            }
+        }
+
+        @Override
+        public void flush() {
+            context.flush();
+        }
+
+        @Override
+        public void disconnect(String reason) {
+            Connection.this.disconnect(context, reason);
+        }
     }
 }

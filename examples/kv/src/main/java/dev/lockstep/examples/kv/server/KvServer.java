@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv.server;
 
 import dev.lockstep.examples.kv.command.ClientSession;
+import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.ServerContext;
 import dev.lockstep.examples.kv.protocol.LineEndingNormalizer;
@@ -15,6 +16,8 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
@@ -31,6 +34,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.redis.FixedRedisMessagePool;
 import io.netty.handler.codec.redis.RedisDecoder;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -38,6 +42,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Serves Redis clients from one replica of a group whose state machine is a {@link KvStore}. */
 public final class KvServer implements AutoCloseable {
@@ -57,6 +63,8 @@ public final class KvServer implements AutoCloseable {
      * the memory budget.
      */
     private static final int MAX_LINE_BYTES = 4 * 1024;
+
+    private static final Logger log = LoggerFactory.getLogger(KvServer.class);
 
     private static final int MAX_THREADS = 4;
 
@@ -121,6 +129,15 @@ public final class KvServer implements AutoCloseable {
         serverContext.setPort(port());
         this.ticker = new ExpiryTicker(serverContext.group(), serverContext.store());
         ticker.runOn(loops.next());
+        serverContext.notificationOption().applyOn(loops.next());
+        if (serverContext.settings().password() == null
+                && !address.getAddress().isLoopbackAddress()) {
+            log.warn(
+                    "Redis clients on {}:{} need no password: anyone who reaches the port can read,"
+                            + " write and change membership. Set --requirepass-file, or bind to loopback.",
+                    address.getHostString(),
+                    port());
+        }
     }
 
     private static String reason(Throwable cause) {
@@ -139,14 +156,27 @@ public final class KvServer implements AutoCloseable {
     public static KvServer start(
             RaftGroup group, KvStore store, Clock clock, InetSocketAddress address)
             throws IOException {
+        return start(group, store, clock, address, ClientSettings.DEFAULTS);
+    }
+
+    /** Starts the server with a password, TLS or notifications. */
+    public static KvServer start(
+            RaftGroup group,
+            KvStore store,
+            Clock clock,
+            InetSocketAddress address,
+            ClientSettings settings)
+            throws IOException {
         return start(
-                group,
-                store,
-                clock,
+                new ServerContext(
+                        group,
+                        store,
+                        clock,
+                        RequestMemory.ofHeap(),
+                        ReplyMemory.ofHeap(),
+                        settings),
                 address,
-                CLIENT_TIMEOUT,
-                RequestMemory.ofHeap(),
-                ReplyMemory.ofHeap());
+                CLIENT_TIMEOUT);
     }
 
     static KvServer start(
@@ -158,6 +188,12 @@ public final class KvServer implements AutoCloseable {
             RequestMemory requests,
             ReplyMemory replies)
             throws IOException {
+        return start(new ServerContext(group, store, clock, requests, replies), address, timeout);
+    }
+
+    private static KvServer start(
+            ServerContext serverContext, InetSocketAddress address, Duration timeout)
+            throws IOException {
         IoHandlerFactory handlers =
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
         int threads = Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors());
@@ -165,11 +201,7 @@ public final class KvServer implements AutoCloseable {
                 new MultiThreadIoEventLoopGroup(
                         threads, new DefaultThreadFactory("redis", true), handlers);
         try {
-            return new KvServer(
-                    loops,
-                    new ServerContext(group, store, clock, requests, replies),
-                    address,
-                    timeout);
+            return new KvServer(loops, serverContext, address, timeout);
         } catch (IOException | RuntimeException e) {
             loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
             throw e;
@@ -210,7 +242,14 @@ public final class KvServer implements AutoCloseable {
         protected void initChannel(Channel channel) {
             // Register this first, so that a failure below cannot leak a client slot.
             channel.closeFuture().addListener(closed -> serverContext.clients().decrementAndGet());
-            if (serverContext.clients().incrementAndGet() > MAX_CLIENTS) {
+            int clients = serverContext.clients().incrementAndGet();
+            SslContext tls = serverContext.settings().tls();
+            if (tls != null) {
+                channel.pipeline().addLast(tls.newHandler(channel.alloc()));
+            }
+            if (clients > MAX_CLIENTS) {
+                // Netty would log a TLS failure, whose message can quote a password.
+                channel.pipeline().addLast(new CloseOnError());
                 byte[] error =
                         "-ERR max number of clients reached\r\n"
                                 .getBytes(StandardCharsets.US_ASCII);
@@ -222,6 +261,10 @@ public final class KvServer implements AutoCloseable {
                                 serverContext.connections().incrementAndGet(),
                                 serverContext,
                                 channel.eventLoop());
+                if (!session.authentication().isComplete()) {
+                    channel.pipeline()
+                            .addLast(new UnauthenticatedLimit(session.authentication(), timeout));
+                }
                 channel.pipeline()
                         .addLast(
                                 new IdleStateHandler(
@@ -234,6 +277,14 @@ public final class KvServer implements AutoCloseable {
                         .addLast(new Connection(table, store, session, MAX_REQUEST_BYTES));
             }
             channels.add(channel);
+        }
+    }
+
+    private static final class CloseOnError extends ChannelInboundHandlerAdapter {
+        @Override
+        @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            context.close();
         }
     }
 }

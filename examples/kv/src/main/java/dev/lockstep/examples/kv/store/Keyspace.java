@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.notification.Notifier;
 import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -27,7 +28,8 @@ final class Keyspace implements ReadView {
     private final TreeMap<Key, StoredValue> entries = new TreeMap<>();
     private final TreeSet<Deadline> deadlines = new TreeSet<>();
     private long nowMillis;
-    private BiConsumer<String, Key> listener = (event, key) -> {};
+    private final Notifier notifier = new Notifier();
+    private BiConsumer<String, Key> listener = (event, key) -> notifier.publish(event, key.bytes());
     private long usedBytes;
     private MemoryLimit limit = MemoryLimit.NONE;
     private RemovalLog removals = new RemovalLog();
@@ -42,9 +44,11 @@ final class Keyspace implements ReadView {
         final Map<Key, @Nullable StoredValue> entries = new HashMap<>();
         final List<Map.Entry<String, Key>> events = new ArrayList<>();
         final MemoryLimit limit;
+        final long notifierState;
         long retainedBytes;
 
-        UndoLog(MemoryLimit limit) {
+        UndoLog(MemoryLimit limit, long notifierState) {
+            this.notifierState = notifierState;
             this.limit = limit;
         }
     }
@@ -64,6 +68,7 @@ final class Keyspace implements ReadView {
         copy.nowMillis = nowMillis;
         copy.revision = revision;
         copy.limit = limit;
+        copy.notifier.restore(notifier.state());
         copy.removals = removals.copy();
         return copy;
     }
@@ -72,7 +77,7 @@ final class Keyspace implements ReadView {
      * Writes u64 log time and u32 key count, then for each entry its key and value (each as u32
      * length and bytes) and u64 deadline. Format 2 adds u64 revision to each entry, and ends with
      * the keyspace's u64 revision, the two u64 of the {@link MemoryLimit} and the {@link
-     * RemovalLog}.
+     * RemovalLog}, followed by the u64 {@link Notifier#state}.
      */
     void writeTo(DataOutputStream out, int format) throws IOException {
         out.writeLong(nowMillis);
@@ -90,6 +95,7 @@ final class Keyspace implements ReadView {
             out.writeLong(limit.membersBytes());
             out.writeLong(limit.overrideBytes());
             removals.writeTo(out);
+            out.writeLong(notifier.state());
         }
     }
 
@@ -107,6 +113,7 @@ final class Keyspace implements ReadView {
         revision = format > 1 ? in.readLong() : 0;
         limit = format > 1 ? new MemoryLimit(in.readLong(), in.readLong()) : MemoryLimit.NONE;
         removals = format > 1 ? RemovalLog.read(in) : new RemovalLog();
+        notifier.restore(format > 1 ? in.readLong() : 0);
     }
 
     private static void write(Payload bytes, DataOutputStream out) throws IOException {
@@ -139,7 +146,9 @@ final class Keyspace implements ReadView {
         if (revision > 0) {
             revision++;
         }
-        replace(key, new StoredValue(stored.value(), stored.deadlineMillis(), revision));
+        if (!replace(key, new StoredValue(stored.value(), stored.deadlineMillis(), revision))) {
+            notify("new", key);
+        }
     }
 
     boolean remove(Key key) {
@@ -177,7 +186,7 @@ final class Keyspace implements ReadView {
 
     /** Opens a transaction. */
     void begin() {
-        undo = new UndoLog(limit);
+        undo = new UndoLog(limit, notifier.state());
     }
 
     /** Ends the open transaction, if any, and reports its events. */
@@ -198,6 +207,7 @@ final class Keyspace implements ReadView {
         if (ended != null) {
             ended.entries.forEach(this::replace);
             limit = ended.limit;
+            notifier.restore(ended.notifierState);
         }
     }
 
@@ -230,6 +240,10 @@ final class Keyspace implements ReadView {
 
     void setLimit(MemoryLimit next) {
         limit = next;
+    }
+
+    Notifier notifier() {
+        return notifier;
     }
 
     /** Reports a keyspace event under its Redis name, such as {@code set}. */

@@ -1,9 +1,11 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.List;
@@ -15,7 +17,7 @@ import java.util.List;
  * operation returns an error reply, and every reply is bounded. Exceptions are reserved for bytes
  * that this version of the server never writes.
  */
-public final class KvStore implements StateMachine {
+public final class KvStore implements PublishingStateMachine {
     /**
      * The maximum value size. The result of APPEND depends on it, so it must be the same on all
      * nodes and in all versions.
@@ -63,8 +65,14 @@ public final class KvStore implements StateMachine {
         return version;
     }
 
+    /** Returns the value of {@code notify-keyspace-events}. Thread-safe. */
+    public EventClasses eventClasses() {
+        return space.notifier().classes();
+    }
+
     @Override
-    public Payload apply(Command command) {
+    public Payload apply(Command command, EventSink events) {
+        space.notifier().publishTo(events);
         Request request = Request.read(command.payload());
         space.advanceTo(command.timestampMillis());
         lastIndex = command.position().index();

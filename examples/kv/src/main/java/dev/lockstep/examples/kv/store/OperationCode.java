@@ -54,7 +54,9 @@ enum OperationCode {
 
     REVISION(100, in -> new Read.Revision(in.readList(WireReader::readKey))),
     TRANSACTION(101, Transaction::read),
-    LIMIT_MEMORY(102, MemoryLimit.Change::read);
+    LIMIT_MEMORY(102, MemoryLimit.Change::read),
+
+    SELECT_EVENTS(120, Write.SelectEvents::read);
 
     private static final OperationCode[] BY_CODE = new OperationCode[Byte.MAX_VALUE + 1];
 

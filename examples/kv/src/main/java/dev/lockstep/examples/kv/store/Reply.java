@@ -125,4 +125,10 @@ public sealed interface Reply {
             all.forEach(reply -> reply.writeTo(out));
         }
     }
+
+    /** The result of a command that has written its replies to the connection itself. */
+    record AlreadySent() implements Reply {
+        @Override
+        public void writeTo(WireWriter out) {}
+    }
 }

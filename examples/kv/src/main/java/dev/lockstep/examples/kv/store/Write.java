@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.raft.model.Payload;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -278,6 +279,42 @@ public non-sealed interface Write extends Operation {
             space.put(key, found.withValue(value));
             space.notify("set", key);
             return Reply.of(true);
+        }
+    }
+
+    /**
+     * Sets {@code notify-keyspace-events}.
+     *
+     * @param fromOption whether the value comes from a startup option instead of CONFIG SET
+     */
+    record SelectEvents(EventClasses classes, boolean fromOption) implements Write {
+        static SelectEvents read(WireReader in) {
+            return new SelectEvents(new EventClasses(in.readInt()), in.readByte() != 0);
+        }
+
+        @Override
+        public OperationCode code() {
+            return OperationCode.SELECT_EVENTS;
+        }
+
+        @Override
+        public int version() {
+            return 2;
+        }
+
+        @Override
+        public void writeFields(WireWriter out) {
+            out.putInt(classes.bits()).putByte(fromOption ? 1 : 0);
+        }
+
+        @Override
+        public Reply runOn(Keyspace space) {
+            if (fromOption) {
+                space.notifier().setFromOption(classes);
+            } else {
+                space.notifier().set(classes);
+            }
+            return Reply.ok();
         }
     }
 }

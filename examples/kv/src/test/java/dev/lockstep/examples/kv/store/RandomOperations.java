@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.value.DumpFormat;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
@@ -31,6 +32,9 @@ final class RandomOperations {
         boolean flag = random.nextBoolean();
         int small = random.nextInt(16);
         return switch (code) {
+            case SELECT_EVENTS ->
+                    new Write.SelectEvents(
+                            new EventClasses(random.nextInt(1 << 13)), random.nextBoolean());
             case REVISION -> new Read.Revision(List.of(key));
             case TRANSACTION ->
                     new Transaction(

@@ -1,0 +1,97 @@
+package dev.lockstep.examples.kv;
+
+import dev.lockstep.examples.kv.command.ClientSettings;
+import dev.lockstep.examples.kv.notification.EventClasses;
+import dev.lockstep.examples.kv.protocol.Password;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The command-line options behind {@link ClientSettings}. */
+final class ClientOptions {
+    @Option(
+            names = "--requirepass",
+            paramLabel = "PASSWORD",
+            description = "The password for Redis clients (none). Visible in the process list.")
+    private @Nullable String password;
+
+    @Option(
+            names = "--requirepass-file",
+            paramLabel = "FILE",
+            description = "A file that holds the password.")
+    private @Nullable Path passwordFile;
+
+    @Option(
+            names = "--redis-tls-certificate",
+            paramLabel = "FILE",
+            description = "A PEM certificate chain. Redis clients must then use TLS.")
+    private @Nullable Path certificate;
+
+    @Option(
+            names = "--redis-tls-key",
+            paramLabel = "FILE",
+            description = "Its private key, as unencrypted PKCS #8 PEM.")
+    private @Nullable Path key;
+
+    @Option(
+            names = "--notify-keyspace-events",
+            paramLabel = "CLASSES",
+            description = "The cluster's keyspace notifications, such as KEA (none).")
+    private @Nullable String notifications;
+
+    /** Validates the options and reads their files. */
+    ClientSettings load(ServerConfig sources) throws IOException {
+        // An unset variable, as in requirepass=${env:SECRET}, must not leave the port unprotected.
+        sources.requireValueIfGiven(
+                "--requirepass", "--requirepass-file", "--redis-tls-certificate");
+        return new ClientSettings(password(), tls(), notifications());
+    }
+
+    private @Nullable Password password() throws IOException {
+        if (passwordFile == null) {
+            return password == null ? null : new Password(password);
+        }
+        if (password != null) {
+            throw new IllegalArgumentException(
+                    "--requirepass and --requirepass-file are both set; remove one");
+        }
+        try {
+            return new Password(Files.readString(passwordFile).replaceFirst("[\r\n]+\\z", ""));
+        } catch (IOException e) {
+            throw new IOException("cannot read --requirepass-file " + passwordFile + ": " + e, e);
+        }
+    }
+
+    private @Nullable SslContext tls() throws IOException {
+        if (certificate == null && key == null) {
+            return null;
+        }
+        if (certificate == null || key == null) {
+            throw new IllegalArgumentException(
+                    "--redis-tls-certificate and --redis-tls-key must be set together");
+        }
+        try {
+            return SslContextBuilder.forServer(certificate.toFile(), key.toFile())
+                    .protocols("TLSv1.3", "TLSv1.2")
+                    .build();
+        } catch (IllegalArgumentException | SSLException e) {
+            throw new IOException(
+                    "TLS for Redis clients needs a PEM certificate and an unencrypted PKCS #8 key: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    private @Nullable EventClasses notifications() {
+        try {
+            return notifications == null ? null : EventClasses.parse(notifications);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException("--notify-keyspace-events: " + e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,102 @@
+package dev.lockstep.examples.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.examples.kv.command.ClientSettings;
+import dev.lockstep.examples.kv.server.DirectGroup;
+import dev.lockstep.examples.kv.server.KvServer;
+import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Clock;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+import redis.clients.jedis.Jedis;
+import redis.clients.jedis.exceptions.JedisConnectionException;
+
+class ClientOptionsTest {
+    @TempDir private Path directory;
+
+    private static ClientSettings load(Map<String, String> environment, String... args)
+            throws IOException {
+        ClientOptions options = new ClientOptions();
+        CommandLine line = new CommandLine(options);
+        ServerConfig sources = Server.configure(line, environment, args);
+        line.parseArgs(args);
+        return options.load(sources);
+    }
+
+    @Test
+    void passwordComesFromOptionFileOrEnvironment() throws IOException {
+        Path file = Files.writeString(directory.resolve("password"), "se$$cret\n");
+        assertThat(
+                        List.of(
+                                load(Map.of(), "--requirepass=se$$cret"),
+                                load(Map.of(), "--requirepass-file=" + file),
+                                load(Map.of("LOCKSTEP_REQUIREPASS", "se$$cret"))))
+                .allMatch(settings -> settings.password().matches(Payload.of("se$$cret")));
+    }
+
+    @Test
+    void incompleteOptionsDoNotLeaveThePortUnprotected() {
+        assertThatThrownBy(() -> load(Map.of(), "--requirepass="))
+                .hasMessageContaining("1 to 1024");
+        assertThatThrownBy(() -> load(Map.of("LOCKSTEP_REQUIREPASS", "${env:NO_SUCH_SECRET}")))
+                .hasMessageContaining("not set");
+        assertThatThrownBy(() -> load(Map.of(), "--redis-tls-key=k"))
+                .hasMessageContaining("together");
+    }
+
+    @Test
+    @Tag("slow")
+    void jedisConnectsOnlyWithTls() throws Exception {
+        new KeytoolCertificates(directory).issue("localhost");
+        Path certificate = directory.resolve("localhost.crt");
+        ClientSettings settings =
+                load(
+                        Map.of(),
+                        "--requirepass=secret",
+                        "--redis-tls-certificate=" + certificate,
+                        "--redis-tls-key=" + directory.resolve("localhost.key"));
+        TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+        trust.init(
+                KeyStore.getInstance(
+                        directory.resolve("localhost.p12").toFile(), "secret".toCharArray()));
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, trust.getTrustManagers(), null);
+        KvStore store = new KvStore();
+        try (KvServer server =
+                        KvServer.start(
+                                new DirectGroup(store, Clock.SYSTEM),
+                                store,
+                                Clock.SYSTEM,
+                                new InetSocketAddress("localhost", 0),
+                                settings);
+                Jedis client =
+                        new Jedis(
+                                "localhost",
+                                server.port(),
+                                20_000,
+                                true,
+                                tls.getSocketFactory(),
+                                null,
+                                null);
+                Jedis plaintext = new Jedis("localhost", server.port())) {
+            assertThat(client.auth("secret")).isEqualTo("OK");
+            assertThat(client.incr("n")).isEqualTo(1);
+            assertThatThrownBy(() -> plaintext.auth("secret"))
+                    .isInstanceOf(JedisConnectionException.class);
+        }
+    }
+}
