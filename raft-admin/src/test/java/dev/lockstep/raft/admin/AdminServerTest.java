@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import javax.net.ssl.HttpsURLConnection;
@@ -83,6 +84,10 @@ class AdminServerTest {
             host.open("g", new Echo()).propose(Payload.wrap(new byte[1])).get();
             called.await();
             await().until(() -> get(admin, "/ready").equals("200 ready\n"));
+            List<String> reasons = new CopyOnWriteArrayList<>(List.of("port is not bound"));
+            admin.addReadinessCheck(() -> reasons);
+            assertThat(get(admin, "/ready")).isEqualTo("503 not ready\nport is not bound\n");
+            reasons.clear();
             await().untilAsserted(
                             () ->
                                     assertThat(get(admin, "/metrics"))

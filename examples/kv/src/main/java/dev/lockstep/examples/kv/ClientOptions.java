@@ -49,6 +49,7 @@ final class ClientOptions {
         // An unset variable, as in requirepass=${env:SECRET}, must not leave the port unprotected.
         sources.requireValueIfGiven(
                 "--requirepass", "--requirepass-file", "--redis-tls-certificate");
+        password = sources.secret("--requirepass", password);
         return new ClientSettings(password(), tls(), notifications());
     }
 

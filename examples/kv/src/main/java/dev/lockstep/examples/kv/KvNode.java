@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv;
 
+import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.server.KvServer;
 import dev.lockstep.examples.kv.server.MemoryLimitTicker;
 import dev.lockstep.examples.kv.store.KvStore;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** A cluster node: a Raft host with one group, and a server for Redis clients. */
@@ -125,7 +127,12 @@ public final class KvNode implements AutoCloseable {
                     .forEach(self -> admin.machineName(self.host()));
             builder.extension(admin.build());
         }
-        return open(builder.start(), config.founders(), config.redis(), MemoryLimit.AUTO);
+        return open(
+                builder.start(),
+                config.founders(),
+                config.redis(),
+                MemoryLimit.AUTO,
+                ClientSettings.DEFAULTS);
     }
 
     /** Starts a node from a loaded configuration. The other parameters are as in {@link Config}. */
@@ -135,22 +142,34 @@ public final class KvNode implements AutoCloseable {
             List<NodeId> founders,
             InetSocketAddress redis,
             @Nullable InetSocketAddress http,
-            long maxMemoryBytes)
+            long maxMemoryBytes,
+            ClientSettings clients)
             throws IOException {
         RaftHost.Builder builder = config.hostBuilder().applicationVersion(applicationVersion);
         if (http != null) {
             builder.extension(AdminConfig.builder(config).listen(http).build());
         }
-        return open(builder.start(), founders, redis, maxMemoryBytes);
+        return open(builder.start(), founders, redis, maxMemoryBytes, clients);
     }
 
     private static KvNode open(
-            RaftHost host, List<NodeId> founders, InetSocketAddress redis, long maxMemoryBytes)
+            RaftHost host,
+            List<NodeId> founders,
+            InetSocketAddress redis,
+            long maxMemoryBytes,
+            ClientSettings clients)
             throws IOException {
         try {
+            AtomicBoolean bound = new AtomicBoolean();
+            AdminServer admin = host.extension(AdminServer.class);
+            if (admin != null) {
+                admin.addReadinessCheck(
+                        () -> bound.get() ? List.of() : List.of("the Redis port is not bound yet"));
+            }
             KvStore store = new KvStore();
             RaftGroup group = host.open(GROUP, founders, store);
-            KvServer server = KvServer.start(group, store, Clock.SYSTEM, redis);
+            KvServer server = KvServer.start(group, store, Clock.SYSTEM, redis, clients);
+            bound.set(true);
             return new KvNode(
                     host, group, server, new MemoryLimitTicker(host, group, store, maxMemoryBytes));
         } catch (IOException | RuntimeException e) {

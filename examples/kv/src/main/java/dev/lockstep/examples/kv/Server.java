@@ -104,6 +104,8 @@ public final class Server implements Callable<Integer> {
             description = "Stop when standard input closes, as when the parent process exits.")
     private boolean exitsWithStdin;
 
+    @CommandLine.Mixin private ClientOptions clients = new ClientOptions();
+
     @Spec private CommandSpec spec = CommandSpec.create();
 
     public static void main(String[] args) {
@@ -164,6 +166,11 @@ public final class Server implements Callable<Integer> {
     }
 
     private static String explain(Exception failure) {
+        if (failure instanceof CommandLine.UnmatchedArgumentException unmatched
+                && unmatched.isUnknownOption()) {
+            // The value of a misspelled option may be a password.
+            return "Unknown option: '" + unmatched.getUnmatched().get(0).split("=", 2)[0] + "'";
+        }
         if (failure instanceof FileSystemException refused) {
             String reason = refused.getReason();
             String why = reason == null ? refused.getClass().getSimpleName() : reason;
@@ -182,7 +189,8 @@ public final class Server implements Callable<Integer> {
         HostConfig host;
         KvNode running;
         try {
-            host = ((ServerConfig) spec.defaultValueProvider()).load();
+            ServerConfig sources = (ServerConfig) spec.defaultValueProvider();
+            host = sources.load();
             InetSocketAddress redis = address("--bind", bind, "--redis-port", redisPort);
             InetSocketAddress http =
                     httpPort == null
@@ -195,7 +203,8 @@ public final class Server implements Callable<Integer> {
                             founders(host.peers()),
                             redis,
                             http,
-                            maxMemoryBytes());
+                            maxMemoryBytes(),
+                            clients.load(sources));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }

@@ -103,6 +103,13 @@ final class ServerConfig implements IDefaultValueProvider {
         return argument instanceof OptionSpec option ? defaults.get(option.longestName()) : null;
     }
 
+    /** Returns a secret as written, even with dollar signs, unless all of it is one variable. */
+    @Nullable String secret(String name, @Nullable String parsed) {
+        String written = defaults.get(name);
+        boolean overridden = command.commandLine().getParseResult().hasMatchedOption(name);
+        return overridden || written == null || written.matches("\\$\\{.*}") ? parsed : written;
+    }
+
     /** Refuses an option that is in the file or the environment, but expands to nothing. */
     void requireValueIfGiven(String... names) {
         for (String name : names) {

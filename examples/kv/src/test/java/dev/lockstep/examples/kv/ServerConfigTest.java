@@ -3,6 +3,7 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.config.HostConfig;
@@ -112,7 +113,15 @@ class ServerConfigTest {
                             Map.of(),
                             "--election-timeout=200ms",
                             "--data=" + data);
-            try (KvNode node = KvNode.start(config, 2, List.of(config.node()), anyPort, null, 0);
+            try (KvNode node =
+                            KvNode.start(
+                                    config,
+                                    2,
+                                    List.of(config.node()),
+                                    anyPort,
+                                    null,
+                                    0,
+                                    ClientSettings.DEFAULTS);
                     RespClient client =
                             RespClient.connect(node.redisPort(), Duration.ofSeconds(30))) {
                 assertThat(client.call("INCR", "starts")).isEqualTo(Reply.of(++starts));

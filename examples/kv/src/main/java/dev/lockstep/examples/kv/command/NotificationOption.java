@@ -71,6 +71,7 @@ public final class NotificationOption {
     }
 
     /** Delays a subscription until the option is in effect, so that it misses no write. */
+    @SuppressWarnings("CollectionUndefinedEquality") // waiters are compared by identity
     CompletableFuture<Reply> whenApplied(Supplier<CompletableFuture<Reply>> subscribe) {
         CompletableFuture<Boolean> waiter = new CompletableFuture<>();
         waiting.add(waiter);
