@@ -34,7 +34,8 @@ final class CheckCommand implements Callable<Integer> {
         }
         Path file = Files.isDirectory(history) ? history.resolve(Harness.HISTORY_FILE) : history;
         RunResult result =
-                Harness.check(file, Workloads.all(), CoordinationApplication.scenarios());
+                Harness.check(
+                        file, Workloads.named("all,bank"), CoordinationApplication.scenarios());
         if (report != null) {
             result.report().writeHtml(report);
         }

@@ -49,6 +49,9 @@ public final class KvClient implements Client {
     @Override
     public Response invoke(Request request) throws IOException {
         try {
+            if (request.workload().equals("bank")) {
+                return new KvBank(jedis, request.key()).invoke(request);
+            }
             return Response.ok(request.isRead() ? read(request) : write(request));
         } catch (JedisConnectionException e) {
             throw new IOException(e.getMessage(), e);

@@ -2,6 +2,7 @@ package dev.lockstep.raft.harness.workload;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Provides the built-in workloads, and specifies the functions that a {@link Client} needs for
@@ -44,19 +45,30 @@ public final class Workloads {
         return new StandardWorkload.Append();
     }
 
-    /** Returns all built-in workloads. */
+    /**
+     * Returns banks whose accounts are numbered from 0. {@code transfer from to amount} returns the
+     * new balance of {@code from}, or {@code declined} if that would be negative. {@code read}
+     * returns all balances, separated by spaces; {@link Workload#initial} has the opening balances.
+     */
+    public static Workload bank() {
+        return new BankWorkload();
+    }
+
+    /** Returns the built-in workloads that need no transactions: all except {@link #bank}. */
     public static List<Workload> all() {
         return List.of(register(), counter(), set(), append());
     }
 
     /**
-     * Returns the workloads in a comma-separated list of names, or every one for {@code all}.
+     * Returns the workloads in a comma-separated list of names, where {@code all} stands for {@link
+     * #all}.
      *
      * @throws IllegalArgumentException if a name is unknown
      */
     public static List<Workload> named(String names) {
         List<String> wanted = Arrays.stream(names.split(",", -1)).map(String::strip).toList();
-        List<String> known = all().stream().map(Workload::name).toList();
+        List<Workload> builtIn = Stream.concat(all().stream(), Stream.of(bank())).toList();
+        List<String> known = builtIn.stream().map(Workload::name).toList();
         for (String name : wanted) {
             if (!name.equals("all") && !known.contains(name)) {
                 throw new IllegalArgumentException(
@@ -67,8 +79,13 @@ public final class Workloads {
                                 + " or all");
             }
         }
-        return all().stream()
-                .filter(workload -> wanted.contains("all") || wanted.contains(workload.name()))
+        List<String> implied =
+                wanted.contains("all") ? all().stream().map(Workload::name).toList() : List.of();
+        return builtIn.stream()
+                .filter(
+                        workload ->
+                                implied.contains(workload.name())
+                                        || wanted.contains(workload.name()))
                 .toList();
     }
 }

@@ -41,6 +41,12 @@ class HistoryCheckTest {
             append   | reordered        | append 1;=2, append 2;=4, read=              | 2;1;   | 1;2;
             append   | duplicated       | append 1;=2, append 2;=unknown, read=        | 1;2;2; | 1;2;
             append   | lost append      | append 1;=2, append 2;=                      | 2      | 4
+            bank     | half a transfer  | transfer 0 1 5=unknown, read=                | 995 1000 1000 | 995 1005 1000
+            bank     | lost transfer    | transfer 0 1 5=995, read=                    | 1000 1000 1000 | 995 1005 1000
+            bank     | aborted, applied | transfer 0 1 5=fail, read=                   | 995 1005 1000 | 1000 1000 1000
+            bank     | stale balance    | transfer 0 1 5=995, transfer 0 2 7=          | 993 | 988
+            bank     | overdraft        | transfer 0 1 600=400, transfer 0 2 401=      | -1 | declined
+            bank     | wrongly declined | transfer 0 1 600=400, transfer 0 2 400=      | declined | 0
             """)
     void findsAnomaly(String workload, String anomaly, String script, String wrong, String right)
             throws IOException {
@@ -134,6 +140,6 @@ class HistoryCheckTest {
                                 request.isRead() && i == steps.length - 1));
             }
         }
-        return HistoryCheck.check(file, Workloads.all()).get(0);
+        return HistoryCheck.check(file, Workloads.named("all,bank")).get(0);
     }
 }
