@@ -18,6 +18,7 @@
     <properties>
         <!-- Tests release the free ports that they find before the servers bind them. -->
         <lockstep.forks>1</lockstep.forks>
+        <spring-data-redis.version>4.0.1</spring-data-redis.version>
     </properties>
 
     <dependencies>
@@ -67,6 +68,12 @@
         <dependency>
             <groupId>io.lettuce</groupId>
             <artifactId>lettuce-core</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>org.springframework.data</groupId>
+            <artifactId>spring-data-redis</artifactId>
+            <version>${spring-data-redis.version}</version>
             <scope>test</scope>
         </dependency>
         <dependency>
