@@ -110,6 +110,9 @@ public final class RespClient implements AutoCloseable {
     }
 
     private Reply readMany(int count) throws IOException {
+        if (count < 0) {
+            return Reply.nil();
+        }
         List<Reply> all = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             all.add(readReply());

@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.examples.kv.Transcript;
-import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -44,39 +41,20 @@ class RedisTranscriptTest {
         }
     }
 
-    /** On request only ({@code -Dredis.compare=true}): its texts vary with the version of Redis. */
+    /** On request only ({@code -Dredis.compare=true}): its TTLs assume an idle machine. */
     @Test
     void transcriptMatchesTheInstalledRedis(@TempDir Path directory) throws Exception {
         assumeTrue(
                 Boolean.getBoolean("redis.compare") || Boolean.getBoolean("rewrite"),
                 "compared with redis-server 7.0 on request");
-        assumeTrue(CommandLineTools.isInstalled("redis-server"), "no redis-server here");
         Path script = SCRIPTS.resolve("redis.txt");
-        int port = FreePorts.find(1).get(0);
-        Process redis =
-                new ProcessBuilder(
-                                "redis-server",
-                                "--port",
-                                "" + port,
-                                "--save",
-                                "",
-                                "--dir",
-                                directory.toString())
-                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .start();
-        try (RespClient client =
-                Awaitility.await()
-                        .ignoreExceptions()
-                        .until(
-                                () -> RespClient.connect(port, Duration.ofSeconds(5)),
-                                connected -> true)) {
+        try (RedisProcess redis = RedisProcess.start(directory);
+                RespClient client = redis.connect()) {
             String seen = Transcript.run(Files.readString(script), client);
             if (Boolean.getBoolean("rewrite")) {
                 Files.writeString(script, seen);
             }
             assertThat(seen).isEqualTo(Files.readString(script));
-        } finally {
-            redis.destroyForcibly().waitFor();
         }
     }
 }
