@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.examples.kv.demo.FreePorts;
 import dev.lockstep.examples.kv.demo.RespClient;
@@ -74,6 +75,11 @@ class RestartFromSnapshotTest {
             assertThat(client.call("INCRBY", "count", "41")).isEqualTo(Reply.of(41));
             assertThat(client.call("SET", "late", "v", "EX", "1000")).isEqualTo(Reply.ok());
             assertThat(client.call("DEL", "k7")).isEqualTo(Reply.of(1));
+            // The entry that enables version 2 must precede the snapshot.
+            await().until(
+                            () ->
+                                    Transcript.show(client.call("INFO"))
+                                            .contains("application_version:2"));
             cut = node.group().snapshot().get(30, TimeUnit.SECONDS);
             assertThat(client.call("INCR", "count")).isEqualTo(Reply.of(42));
         }

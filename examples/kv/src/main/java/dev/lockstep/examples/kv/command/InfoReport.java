@@ -59,6 +59,7 @@ final class InfoReport {
         fields.put("redis_version", REDIS_VERSION);
         fields.put("redis_mode", "standalone");
         fields.put("lockstep_version", Version.text());
+        fields.put("enabled_application_version", serverContext.store().version());
         fields.put("process_id", ProcessHandle.current().pid());
         fields.put("tcp_port", serverContext.port());
         fields.put("uptime_in_seconds", serverContext.uptimeSeconds());
