@@ -140,7 +140,10 @@ final class Keyspace implements ReadView {
     /** Stores the value, or removes the key if its deadline has already been reached. */
     void put(Key key, StoredValue stored) {
         if (stored.deadlineMillis() <= nowMillis) {
-            remove(key);
+            // For WATCH, a key that is created and expires at once has changed.
+            if (!remove(key) && revision > 0) {
+                removals.add(key, ++revision);
+            }
             return;
         }
         if (revision > 0) {

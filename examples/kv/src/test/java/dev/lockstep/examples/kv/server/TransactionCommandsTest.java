@@ -61,6 +61,7 @@ class TransactionCommandsTest {
         assertThat(run("WATCH a;SET a 1;WATCH a;MULTI;CLIENT SETNAME n;EXEC;CLIENT GETNAME"))
                 .endsWith("*-1|$-1|");
         assertThat(run("WATCH a;SET a 1;UNWATCH;MULTI;EXEC")).endsWith("*0|");
+        assertThat(run("WATCH gone;SET gone 1 EXAT 1;MULTI;EXEC")).endsWith("*-1|");
         assertThat(run("WATCH a;FLUSHALL;MULTI;EXEC;MULTI;EXEC")).endsWith("*-1|+OK|*0|");
         assertThat(run("WATCH a;SET b 1;FLUSHALL;MULTI;INCR a;EXEC")).endsWith("*1|:1|");
     }
