@@ -50,23 +50,36 @@ public final class NotificationOption {
         if (wanted == null) {
             return;
         }
-        Runnable retry =
-                () -> loop.schedule(() -> applyOn(loop), RETRY_MILLIS, TimeUnit.MILLISECONDS);
-        Operation operation = new Write.SelectEvents(wanted, true);
-        if (Math.max(store.version(), group.lowestApplicationVersion()) < operation.version()) {
-            retry.run();
-            return;
-        }
-        group.propose(new Request.Batch(List.of(operation)).toPayload())
+        tryPropose(new Write.SelectEvents(wanted, true))
                 .whenComplete(
-                        (reply, failure) -> {
-                            if (failure == null) {
+                        (committed, failure) -> {
+                            if (failure == null && committed) {
                                 applied = true;
                                 waiting.forEach(waiter -> waiter.complete(true));
-                            } else {
-                                log.debug("Retrying --notify-keyspace-events", failure);
-                                retry.run();
+                                return;
                             }
+                            if (failure != null) {
+                                log.debug("Retrying --notify-keyspace-events", failure);
+                            }
+                            loop.schedule(() -> applyOn(loop), RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                        });
+    }
+
+    /**
+     * Proposes the operation, or returns false if a member may not support it. Reads first, because
+     * a replica that has just started may not know all members.
+     */
+    private CompletableFuture<Boolean> tryPropose(Operation operation) {
+        return group.read(new Request.Query(0, List.of()).toPayload())
+                .thenCompose(
+                        caughtUp -> {
+                            int usable =
+                                    Math.max(store.version(), group.lowestApplicationVersion());
+                            if (usable < operation.version()) {
+                                return CompletableFuture.completedFuture(false);
+                            }
+                            return group.propose(new Request.Batch(List.of(operation)).toPayload())
+                                    .thenApply(reply -> true);
                         });
     }
 
