@@ -96,7 +96,7 @@ class ApplicationVersionTest {
                         .start()
                         .open("g", List.of(N1, N2), new EmptyMachine());
         RaftHost learner = host(N3).start();
-        learner.join("g", new EmptyMachine());
+        learner.open("g", List.of(N1, N2), new EmptyMachine());
         assertThat(settledVersion(group)).isEqualTo(3);
         assertThat(second.lowestApplicationVersion()).isEqualTo(3);
 
