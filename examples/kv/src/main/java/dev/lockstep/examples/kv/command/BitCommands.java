@@ -6,13 +6,13 @@ import static dev.lockstep.examples.kv.command.CommandSpec.runs;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.examples.kv.store.KeyRead;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.examples.kv.store.StringRead;
 import dev.lockstep.examples.kv.store.StringWrite;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.examples.kv.value.Ranges;
 import dev.lockstep.raft.model.Payload;
 import java.util.List;

@@ -2,8 +2,8 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.util.List;
 import java.util.OptionalLong;

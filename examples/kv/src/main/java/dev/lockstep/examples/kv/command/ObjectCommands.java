@@ -6,11 +6,11 @@ import static dev.lockstep.examples.kv.command.CommandSpec.runs;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.examples.kv.store.KeyRead;
 import dev.lockstep.examples.kv.store.KeyWrite;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.examples.kv.value.Integers;
 import java.util.List;
 import java.util.OptionalLong;
 

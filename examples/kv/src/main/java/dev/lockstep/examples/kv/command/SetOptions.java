@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Condition;
 import dev.lockstep.examples.kv.store.ExpiryWrite;
 import dev.lockstep.examples.kv.store.KeyRead;
 import dev.lockstep.examples.kv.store.Operation;
@@ -10,6 +9,7 @@ import dev.lockstep.examples.kv.store.Read;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.examples.kv.store.SetReplyMode;
 import dev.lockstep.examples.kv.store.Write;
+import dev.lockstep.examples.kv.value.Condition;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 

@@ -6,13 +6,13 @@ import static dev.lockstep.examples.kv.command.CommandSpec.runs;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
-import dev.lockstep.examples.kv.store.Condition;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Read;
 import dev.lockstep.examples.kv.store.SetReplyMode;
 import dev.lockstep.examples.kv.store.StringRead;
 import dev.lockstep.examples.kv.store.StringWrite;
 import dev.lockstep.examples.kv.store.Write;
+import dev.lockstep.examples.kv.value.Condition;
 import java.util.ArrayList;
 import java.util.List;
 

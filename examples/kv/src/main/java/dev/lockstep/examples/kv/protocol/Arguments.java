@@ -1,7 +1,7 @@
 package dev.lockstep.examples.kv.protocol;
 
-import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.examples.kv.store.Key;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;

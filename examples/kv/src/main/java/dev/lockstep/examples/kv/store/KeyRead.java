@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.examples.kv.value.DumpFormat;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.util.NavigableMap;
 

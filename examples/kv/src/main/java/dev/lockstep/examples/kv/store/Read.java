@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.value.Glob;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;

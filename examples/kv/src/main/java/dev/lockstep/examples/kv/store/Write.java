@@ -1,6 +1,8 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.examples.kv.notification.EventClasses;
+import dev.lockstep.examples.kv.value.Condition;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.nio.ByteBuffer;
 import java.util.List;

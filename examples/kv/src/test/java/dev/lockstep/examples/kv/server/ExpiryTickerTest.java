@@ -2,12 +2,12 @@ package dev.lockstep.examples.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.examples.kv.store.Condition;
 import dev.lockstep.examples.kv.store.Key;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.examples.kv.store.Request;
 import dev.lockstep.examples.kv.store.SetReplyMode;
 import dev.lockstep.examples.kv.store.Write;
+import dev.lockstep.examples.kv.value.Condition;
 import dev.lockstep.raft.model.Payload;
 import java.util.List;
 import org.junit.jupiter.api.Test;

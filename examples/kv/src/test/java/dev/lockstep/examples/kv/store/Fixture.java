@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import dev.lockstep.examples.kv.value.Condition;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;

@@ -1,7 +1,9 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.examples.kv.notification.EventClasses;
+import dev.lockstep.examples.kv.value.Condition;
 import dev.lockstep.examples.kv.value.DumpFormat;
+import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.examples.kv.value.Condition;
 import dev.lockstep.raft.model.Payload;
 import java.util.HexFormat;
 import java.util.List;

@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.examples.kv.store.Integers;
 import dev.lockstep.raft.model.Payload;
 import java.util.HexFormat;
 import java.util.OptionalLong;

@@ -1,4 +1,4 @@
-package dev.lockstep.examples.kv.store;
+package dev.lockstep.examples.kv.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;

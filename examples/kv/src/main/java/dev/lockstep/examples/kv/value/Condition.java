@@ -1,4 +1,4 @@
-package dev.lockstep.examples.kv.store;
+package dev.lockstep.examples.kv.value;
 
 /**
  * The condition under which a value is set. The codes are stored in the log and must not change.
@@ -14,15 +14,15 @@ public enum Condition {
         this.code = code;
     }
 
-    int code() {
+    public int code() {
         return code;
     }
 
-    boolean holds(boolean isPresent) {
+    public boolean holds(boolean isPresent) {
         return this == ALWAYS || (this == IF_PRESENT) == isPresent;
     }
 
-    static Condition ofCode(int code) {
+    public static Condition ofCode(int code) {
         for (Condition each : values()) {
             if (each.code == code) {
                 return each;

@@ -1,4 +1,4 @@
-package dev.lockstep.examples.kv.store;
+package dev.lockstep.examples.kv.value;
 
 import dev.lockstep.raft.model.Payload;
 import java.util.OptionalLong;
