@@ -14,7 +14,7 @@ import java.util.concurrent.locks.Lock;
  * resource, and have it reject tokens below the highest that it has seen. After a loss, {@link
  * #unlock} and {@link #token} throw {@link LockLostException} until the thread has unlocked as
  * often as it locked. If it tries to lock before then, the first attempt throws too, and later ones
- * acquire anew, with a new token and a hold count of 1.
+ * acquire again, with a new token and a hold count of 1.
  *
  * <p>An acquisition that times out, is interrupted or fails never leaves the lock held.
  * Acquisitions wait through outages, and throw {@link NotDone} if the client or its group is closed

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes, while its replica leads, the expiry of leases that it has seen unchanged for their TTL
- * on the monotonic clock. Each term starts counting anew. Confined to the loop.
+ * on the monotonic clock. Each term starts counting again. Confined to the loop.
  */
 public final class LeaseReaper {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseReaper.class);
