@@ -19,7 +19,6 @@ import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tag;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.DataInputStream;
@@ -253,7 +252,10 @@ class MicrometerMetricsTest {
     private static String describe(Meter.Id id) {
         String type = id.getType().name().toLowerCase(Locale.ROOT).replace("distribution_", "");
         List<String> tags =
-                id.getTags().stream().map(Tag::getKey).filter(key -> !key.equals("node")).toList();
+                id.getTags().stream()
+                        .map(tag -> tag.getKey())
+                        .filter(key -> !key.equals("node"))
+                        .toList();
         return id.getName() + " " + type + " " + tags;
     }
 
