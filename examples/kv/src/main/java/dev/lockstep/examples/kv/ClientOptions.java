@@ -3,11 +3,16 @@ package dev.lockstep.examples.kv;
 import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.examples.kv.protocol.Password;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -76,16 +81,64 @@ final class ClientOptions {
             throw new IllegalArgumentException(
                     "--redis-tls-certificate and --redis-tls-key must be set together");
         }
+        for (Path file : List.of(certificate, key)) {
+            if (!Files.isReadable(file)) {
+                throw new IOException(
+                        "TLS for Redis clients: " + file + " does not exist or is not readable");
+            }
+        }
+        SslContext context;
         try {
-            return SslContextBuilder.forServer(certificate.toFile(), key.toFile())
-                    .protocols("TLSv1.3", "TLSv1.2")
-                    .build();
+            context =
+                    SslContextBuilder.forServer(certificate.toFile(), key.toFile())
+                            .protocols("TLSv1.3", "TLSv1.2")
+                            .build();
         } catch (IllegalArgumentException | SSLException e) {
             throw new IOException(
                     "TLS for Redis clients needs a PEM certificate and an unencrypted PKCS #8 key: "
                             + e.getMessage(),
                     e);
         }
+        try {
+            handshakeInMemory(context);
+        } catch (SSLException e) {
+            throw new IOException(
+                    "TLS for Redis clients failed a test handshake; check that "
+                            + key
+                            + " is the key of "
+                            + certificate
+                            + ": "
+                            + e.getMessage(),
+                    e);
+        }
+        return context;
+    }
+
+    /** Detects a key that does not match the certificate, which building the context does not. */
+    private static void handshakeInMemory(SslContext context) throws SSLException {
+        SSLEngine server = context.newEngine(ByteBufAllocator.DEFAULT);
+        SSLEngine client =
+                SslContextBuilder.forClient()
+                        .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                        .build()
+                        .newEngine(ByteBufAllocator.DEFAULT);
+        client.beginHandshake();
+        boolean sent;
+        do {
+            sent = sendRecord(client, server) || sendRecord(server, client);
+        } while (sent);
+    }
+
+    private static boolean sendRecord(SSLEngine from, SSLEngine to) throws SSLException {
+        ByteBuffer packet = ByteBuffer.allocate(from.getSession().getPacketBufferSize());
+        if (from.wrap(ByteBuffer.allocate(0), packet).bytesProduced() == 0) {
+            return false;
+        }
+        to.unwrap(packet.flip(), ByteBuffer.allocate(to.getSession().getApplicationBufferSize()));
+        for (Runnable task = to.getDelegatedTask(); task != null; task = to.getDelegatedTask()) {
+            task.run();
+        }
+        return true;
     }
 
     private @Nullable EventClasses notifications() {

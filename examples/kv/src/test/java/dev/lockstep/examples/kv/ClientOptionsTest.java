@@ -59,6 +59,33 @@ class ClientOptionsTest {
     }
 
     @Test
+    void missingTlsFileIsReportedAsMissing() {
+        Path file = directory.resolve("absent.pem");
+        assertThatThrownBy(
+                        () ->
+                                load(
+                                        Map.of(),
+                                        "--redis-tls-certificate=" + file,
+                                        "--redis-tls-key=" + file))
+                .hasMessageContaining(file + " does not exist");
+    }
+
+    @Test
+    @Tag("slow")
+    void keyOfAnotherCertificateIsRefused() throws Exception {
+        KeytoolCertificates certificates = new KeytoolCertificates(directory);
+        certificates.issue("a");
+        certificates.issue("b");
+        assertThatThrownBy(
+                        () ->
+                                load(
+                                        Map.of(),
+                                        "--redis-tls-certificate=" + directory.resolve("a.crt"),
+                                        "--redis-tls-key=" + directory.resolve("b.key")))
+                .hasMessageContaining("b.key is the key of");
+    }
+
+    @Test
     @Tag("slow")
     void jedisConnectsOnlyWithTls() throws Exception {
         new KeytoolCertificates(directory).issue("localhost");

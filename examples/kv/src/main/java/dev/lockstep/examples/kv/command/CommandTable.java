@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.store.Reply;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -42,6 +43,22 @@ public final class CommandTable {
                 containers.add(spec.name().substring(0, bar));
             }
         }
+        for (String container : containers) {
+            specs.putIfAbsent(container + "|help", help(container));
+        }
+    }
+
+    /** Lists the subcommands, because the error for an unknown one refers to HELP. */
+    private CommandSpec help(String container) {
+        Reply names =
+                new Reply.Array(
+                        specs.keySet().stream()
+                                .filter(name -> name.startsWith(container + "|"))
+                                .map(name -> name.replace('|', ' ').toUpperCase(Locale.ROOT))
+                                .map(Reply.Status::new)
+                                .toList());
+        return CommandSpec.of(
+                container + "|help", 2, "fast", (args, session) -> new Step.Immediate(names));
     }
 
     /** Returns every command and subcommand, sorted by name. */

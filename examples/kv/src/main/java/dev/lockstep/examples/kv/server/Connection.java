@@ -17,6 +17,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
@@ -306,7 +307,11 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         }
         if (cause.getCause() instanceof SSLException) {
             // The message is not logged: it can quote a password that was sent in plaintext.
-            disconnect(context, "TLS failed with " + cause.getCause().getClass().getSimpleName());
+            disconnect(
+                    context,
+                    cause.getCause() instanceof NotSslRecordException
+                            ? "it sent plaintext, but this port requires TLS"
+                            : "TLS failed with " + cause.getCause().getClass().getSimpleName());
             return;
         }
         if (cause instanceof DecoderException && cause.getCause() != null) {
