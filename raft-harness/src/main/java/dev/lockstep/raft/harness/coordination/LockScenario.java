@@ -26,6 +26,8 @@ final class LockScenario implements Scenario {
     private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration PAUSE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration FINAL_PAUSE_TIMEOUT = Duration.ofSeconds(10);
+    private static final long POLL_MILLIS = 50;
     private static final int CLIENTS = 4;
 
     @Override
@@ -55,7 +57,7 @@ final class LockScenario implements Scenario {
             FencedLock lock = coordination.lock(NAME);
             long nextPauseNanos = 0;
             while (client.awaitTurn()) {
-                try (Permit permit = acquire(client, lock)) {
+                try (Permit permit = acquire(client, lock, ACQUIRE_TIMEOUT)) {
                     if (permit == null || !isHeld(client, permit)) {
                         continue;
                     }
@@ -68,19 +70,20 @@ final class LockScenario implements Scenario {
                 }
             }
             // Another workload's progress must not hide a lock that is stuck.
-            lock.tryAcquire(FINAL_ACQUIRE_TIMEOUT)
-                    .orElseThrow(
-                            () ->
-                                    new IllegalStateException(
-                                            "the lock stayed unavailable after the last fault"))
-                    .close();
+            try (Permit permit = acquire(client, lock, FINAL_ACQUIRE_TIMEOUT)) {
+                if (permit == null) {
+                    throw new IllegalStateException(
+                            "the lock stayed unavailable after the last fault");
+                }
+                resource.write(client, permit.token());
+            }
         }
     }
 
-    private static @Nullable Permit acquire(ScenarioClient client, FencedLock lock)
-            throws InterruptedException {
+    private static @Nullable Permit acquire(
+            ScenarioClient client, FencedLock lock, Duration timeout) throws InterruptedException {
         long start = client.now();
-        Permit permit = lock.tryAcquire(ACQUIRE_TIMEOUT).orElse(null);
+        Permit permit = lock.tryAcquire(timeout).orElse(null);
         client.record(
                 Request.of(NAME, NAME, "acquire"),
                 permit == null
@@ -108,6 +111,14 @@ final class LockScenario implements Scenario {
                     return;
                 }
             }
+            // Elections extend the lease, so it can outlast a short run. The check needs one
+            // fenced write, which the other clients' final writes make possible.
+            long deadlineNanos = client.now() + FINAL_PAUSE_TIMEOUT.toNanos();
+            while (!resource.hasFenced()
+                    && !resource.isStale(token)
+                    && client.now() < deadlineNanos) {
+                Thread.sleep(POLL_MILLIS);
+            }
         } finally {
             process.resume();
         }
@@ -120,6 +131,11 @@ final class LockScenario implements Scenario {
     /** Stands for a database that remembers the highest token. It records writes in their order. */
     private static final class Resource {
         private long highestToken;
+        private boolean fenced;
+
+        synchronized boolean hasFenced() {
+            return fenced;
+        }
 
         synchronized boolean isStale(long token) {
             return token < highestToken;
@@ -130,6 +146,7 @@ final class LockScenario implements Scenario {
                     request("write", token),
                     Response.ok(isStale(token) ? "fenced" : "accepted"),
                     client.now());
+            fenced |= isStale(token);
             highestToken = Math.max(highestToken, token);
         }
     }
