@@ -27,6 +27,7 @@ import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -36,6 +37,7 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +46,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(60)
 class AdminServerTest {
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
     @TempDir Path directory;
 
     private RaftHost.Builder host(AdminServer admin) throws IOException {
@@ -83,17 +87,18 @@ class AdminServerTest {
             assertThat(get(admin, "/ready")).isEqualTo("503 not ready\nno group is open\n");
             host.open("g", new Echo()).propose(Payload.wrap(new byte[1])).get();
             called.await();
-            await().until(() -> get(admin, "/ready").equals("200 ready\n"));
+            SOON.until(() -> get(admin, "/ready").equals("200 ready\n"));
             List<String> reasons = new CopyOnWriteArrayList<>(List.of("port is not bound"));
             admin.addReadinessCheck(() -> reasons);
             assertThat(get(admin, "/ready")).isEqualTo("503 not ready\nport is not bound\n");
             reasons.clear();
-            await().untilAsserted(
-                            () ->
-                                    assertThat(get(admin, "/metrics"))
-                                            .contains(
-                                                    "lockstep_proposal_seconds_count{group=\"g\",node=\"n1\"} 1"));
-            assertThat(get(admin, "/v1/cluster")).contains("\"elections\":[{");
+            SOON.untilAsserted(
+                    () ->
+                            assertThat(get(admin, "/metrics"))
+                                    .contains(
+                                            "lockstep_proposal_seconds_count{group=\"g\",node=\"n1\"} 1"));
+            SOON.untilAsserted(
+                    () -> assertThat(get(admin, "/v1/cluster")).contains("\"elections\":[{"));
             assertThat(get(admin, "/")).contains("<html");
             assertThat(get(admin, "/../dashboard/index.html")).startsWith("404");
             for (boolean gzip : List.of(false, true)) {

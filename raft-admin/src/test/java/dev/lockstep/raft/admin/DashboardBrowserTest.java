@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
@@ -35,6 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class DashboardBrowserTest {
+    /** Long enough that a stalled JVM does not change the leader. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
+
     private static final String MARKUP = "<i>broken</i> &amp; <img src=x>";
     private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
 
@@ -67,6 +71,11 @@ class DashboardBrowserTest {
                             .cluster("test")
                             .node(name)
                             .peers(peers)
+                            .options(
+                                    RaftOptions.defaults()
+                                            .with()
+                                            .electionTimeout(ELECTION_TIMEOUT)
+                                            .build())
                             .extension(admin)
                             .storage(
                                     FileStorage.in(directory.resolve(name))
@@ -107,6 +116,12 @@ class DashboardBrowserTest {
                 host.open("zebra", alone, new FailsOnCommand()).propose(Payload.wrap(new byte[1]));
         sees("#faults", MARKUP, "Remedy: ");
         assertThat(tab.text("main i")).isEmpty();
+
+        // Opening the groups may have stalled the hosts long enough for an election.
+        String current = leaderSeenBy(viewer);
+        if (!current.equals(leader)) {
+            nodes.get(current).group().transferLeadership(NodeId.of(leader)).join();
+        }
         sees("#nodes", "Leads 30 of 32");
 
         nodes.remove(leader).kill();

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.NodeId;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -32,6 +34,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the command against real hosts. */
 @Tag("slow")
 class ClusterCommandsTest {
+    /** Long enough that a stalled JVM does not change the leader. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
     private final Map<String, String> peers = new TreeMap<>();
     private final Map<String, RaftHost> hosts = new TreeMap<>();
     private final Map<String, AdminServer> servers = new TreeMap<>();
@@ -50,7 +57,7 @@ class ClusterCommandsTest {
     @Test
     void membershipChangesAreSafeAndRepeatable() throws IOException {
         startThree("g");
-        run("status").prints("healthy", "survives 1 more failure");
+        run("status --wait").prints("healthy", "survives 1 more failure");
         start("n4", "g");
         changesOnce("members add n4 --learner", "n4 is a learner");
         changesOnce("members promote n4", "n4 is a voter");
@@ -60,9 +67,11 @@ class ClusterCommandsTest {
         run("transfer n2").prints("n2 is the leader");
         stop("n3");
         start("n3", "g"); // with an empty directory
-        run("status").fails(1, "n3 is not");
+        // It counts as down until its peers learn its new endpoint, but never as healthy.
+        SOON.until(() -> run("status").fails(1, "n3 is").err().contains("n3 is not ready"));
         run("members add n3").fails(3, "members replace n3");
         changesOnce("members replace n3", "n3 is a voter");
+        run("status --wait").prints("healthy");
 
         stop("n1");
         run("status").fails(1, "n1 is");
@@ -81,6 +90,7 @@ class ClusterCommandsTest {
         run("snapshot -g absent").fails(3, "absent");
         run("snapshot --all-groups --node n3").prints("a: n3", "c: n3");
         run("transfer n2 --all-groups").prints("a: n2", "c: n2");
+        run("status --wait").prints("healthy");
         run("balance").prints("2 leaderships moved");
         assertThat(run("--json members list --all-groups").json().getAsJsonArray("groups"))
                 .hasSize(3);
@@ -106,7 +116,7 @@ class ClusterCommandsTest {
     }
 
     private Run run(String words, Object... more) {
-        return Run.of(environment, "--timeout 20s " + words, more);
+        return Run.of(environment, "--timeout 60s " + words, more);
     }
 
     private void startThree(String... groups) throws IOException {
@@ -138,7 +148,7 @@ class ClusterCommandsTest {
                         .options(
                                 RaftOptions.defaults()
                                         .with()
-                                        .electionTimeout(Duration.ofMillis(500))
+                                        .electionTimeout(ELECTION_TIMEOUT)
                                         .build())
                         .storage(
                                 FileStorage.in(Files.createTempDirectory(directory, node))

@@ -52,6 +52,7 @@ class FailoverTest {
         }
         cluster.awaitAddresses();
         elect("n1");
+        cluster.local("n1").awaitReady().get();
         GroupClient group = cluster.remote(seeded(cluster.links.get("n1").address()));
         group.read(Payload.EMPTY).get();
         return group;

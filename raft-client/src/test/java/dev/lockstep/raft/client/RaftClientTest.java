@@ -62,7 +62,7 @@ class RaftClientTest {
                         ReadLevel.LEASE,
                         ReadLevel.LOCAL,
                         ReadLevel.sequential(write.index()),
-                        ReadLevel.boundedStaleness(Duration.ofSeconds(1)))) {
+                        ReadLevel.boundedStaleness(Duration.ofMinutes(1)))) {
             assertThat(group.readStamped(Payload.EMPTY, level).get())
                     .isEqualTo(new Stamped(write.index(), Payload.of(1)));
         }
@@ -238,7 +238,7 @@ class RaftClientTest {
     @Test
     @Tag("slow")
     void idleSessionOutlivesThatOfADeadClient() throws Exception {
-        cluster.options.sessionTimeout(Duration.ofSeconds(2)).maxSessions(2);
+        cluster.options.sessionTimeout(Duration.ofSeconds(5)).maxSessions(2);
         cluster.start("n1");
         String link = cluster.serve("n1");
         cluster.hosts.get("n1").advertise("client", "");

@@ -41,12 +41,15 @@ import java.util.function.Function;
 
 /** Real hosts on loopback, each with a client server and a group named "g". */
 final class TestCluster implements AutoCloseable {
+    /** Long enough that a stalled JVM does not change the leader. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
+
     final Map<String, RaftHost> hosts = new TreeMap<>();
     final Map<String, ClientServer> servers = new TreeMap<>();
     final Map<String, Link> links = new TreeMap<>();
     final Map<String, String> peers = new TreeMap<>();
     final RaftOptions.Builder options =
-            RaftOptions.defaults().with().electionTimeout(Duration.ofMillis(300));
+            RaftOptions.defaults().with().electionTimeout(ELECTION_TIMEOUT);
     final Set<String> partitioned = ConcurrentHashMap.newKeySet();
     Function<String, Transport> transports =
             node -> new Partitionable(node, NettyTransport.plaintext(), partitioned);

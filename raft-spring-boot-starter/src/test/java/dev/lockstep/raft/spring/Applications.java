@@ -19,6 +19,6 @@ final class Applications {
                 .withPropertyValues(
                         "lockstep.storage.directory=" + directory,
                         "lockstep.storage.segment-bytes=4MB",
-                        "lockstep.election-timeout=300ms");
+                        "lockstep.election-timeout=3s");
     }
 }

@@ -32,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,8 @@ import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 
 @Tag("slow")
 class LockstepAutoConfigurationTest {
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
     @TempDir Path directory;
     private final HeldPorts ports = new HeldPorts();
 
@@ -126,16 +129,16 @@ class LockstepAutoConfigurationTest {
                             second.run(
                                     joined -> {
                                         assertThat(groups).hasSize(2);
-                                        await().until(
-                                                        () ->
-                                                                groups.stream()
-                                                                        .allMatch(
-                                                                                group ->
-                                                                                        group.members()
-                                                                                                        .membership()
-                                                                                                        .voters()
-                                                                                                        .size()
-                                                                                                == 2));
+                                        SOON.until(
+                                                () ->
+                                                        groups.stream()
+                                                                .allMatch(
+                                                                        group ->
+                                                                                group.members()
+                                                                                                .membership()
+                                                                                                .voters()
+                                                                                                .size()
+                                                                                        == 2));
                                         assertThat(increment(joined)).isEqualTo(2);
                                     });
                         });
@@ -182,7 +185,7 @@ class LockstepAutoConfigurationTest {
                                     assertThat(lock.tryLock()).isFalse();
                                     registry.obtain("a").unlock();
                                     assertThat(lock.tryLock(10, TimeUnit.SECONDS)).isTrue();
-                                    assertThat(health(remote)).isEqualTo(Status.UP);
+                                    SOON.until(() -> health(remote).equals(Status.UP));
                                     assertThatIllegalArgumentException()
                                             .isThrownBy(() -> registry.obtain(new Object()));
                                 }));
@@ -206,7 +209,7 @@ class LockstepAutoConfigurationTest {
                             assertThat(context)
                                     .doesNotHaveBean(Coordination.class)
                                     .doesNotHaveBean(LockProvider.class);
-                            await().until(() -> !events.isEmpty());
+                            SOON.until(() -> !events.isEmpty());
                         });
         long term = ((LeadershipTakenEvent) events.get(0)).term();
         assertThat(events)
@@ -255,7 +258,7 @@ class LockstepAutoConfigurationTest {
         single().withBean(SimpleMeterRegistry.class)
                 .run(
                         context -> {
-                            await().until(() -> health(context).equals(Status.UP));
+                            SOON.until(() -> health(context).equals(Status.UP));
                             assertThat(
                                             context.getBean(MeterRegistry.class)
                                                     .get("lockstep.log.write")

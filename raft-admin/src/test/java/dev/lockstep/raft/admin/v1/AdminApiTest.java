@@ -44,6 +44,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLContext;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -52,6 +53,11 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class AdminApiTest {
+    /** Long enough that a stalled JVM does not change the leader. */
+    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
+
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
     @TempDir Path directory;
     private final Map<String, Node> nodes = new TreeMap<>();
     private final Set<String> quiescent = ConcurrentHashMap.newKeySet();
@@ -91,8 +97,8 @@ class AdminApiTest {
                             .options(
                                     RaftOptions.defaults()
                                             .with()
-                                            .electionTimeout(Duration.ofMillis(500))
-                                            .sleepAfter(Duration.ofSeconds(1))
+                                            .electionTimeout(ELECTION_TIMEOUT)
+                                            .sleepAfter(ELECTION_TIMEOUT.multipliedBy(2))
                                             .build())
                             .storage(
                                     FileStorage.in(directory.resolve(name))
@@ -126,14 +132,12 @@ class AdminApiTest {
     @Test
     void inspectsAndChangesACluster() throws IOException {
         // Polling must not keep the group from becoming quiescent.
-        await().untilAsserted(
-                        () -> {
-                            assertThat(cluster().failuresTolerated())
-                                    .as(cluster().reason())
-                                    .isOne();
-                            assertThat(quiescent).hasSize(3);
-                        });
-        assertThat(cluster().nodes()).hasSize(3).allMatch(ClusterNode::safeToStop);
+        SOON.untilAsserted(
+                () -> {
+                    assertThat(cluster().failuresTolerated()).as(cluster().reason()).isOne();
+                    assertThat(quiescent).hasSize(3);
+                    assertThat(cluster().nodes()).hasSize(3).allMatch(ClusterNode::safeToStop);
+                });
         String leader = cluster().elections().get(0).leader();
         String follower = leader.equals("a") ? "b" : "a";
         assertThat(((GroupDetail) get(nodes.get(follower), "/v1/group").body()).peers())
@@ -143,6 +147,7 @@ class AdminApiTest {
                 .isEqualTo(nodes.get(leader).url());
         assertThat(post(leader, "transfer", "{'target':'" + follower + "'}"))
                 .isEqualTo(new TransferResult("g", follower));
+        awaitReady();
         assertThat(post("a", "snapshot", "")).isInstanceOf(SnapshotResult.class);
         try (Backup backup = ((AdminApi.Download) post("a", "backup", "{}")).backup()) {
             assertThat(backup.info().group().name()).isEqualTo("g");
@@ -151,17 +156,16 @@ class AdminApiTest {
         assertThat(post(follower, "drain", "{}"))
                 .extracting("draining", "leading")
                 .containsExactly(true, 0);
-        await().untilAsserted(
-                        () -> assertThat(cluster().nodes()).allMatch(ClusterNode::safeToStop));
+        SOON.untilAsserted(() -> assertThat(cluster().nodes()).allMatch(ClusterNode::safeToStop));
         assertThat(post(follower, "resume", "{}")).extracting("draining").isEqualTo(false);
         rejectsBadInput();
 
         nodes.get("b").host().open("only-b", List.of(NodeId.of("b")), new Echo());
-        await().untilAsserted(
-                        () ->
-                                assertThat(cluster().nodes())
-                                        .extracting(ClusterNode::safeToStop)
-                                        .containsExactly(true, false, true));
+        SOON.untilAsserted(
+                () ->
+                        assertThat(cluster().nodes())
+                                .extracting(ClusterNode::safeToStop)
+                                .containsExactly(true, false, true));
         assertThat(((ApiError) post("a", "snapshot", "{'group':'only-b'}")).endpoint())
                 .isEqualTo(nodes.get("b").url());
         assertThat(((GroupPage) get(nodes.get("a"), "/v1/groups?node=b&offset=1").body()).groups())
@@ -170,6 +174,7 @@ class AdminApiTest {
 
         nodes.remove("c").close();
         assertThat(cluster().nodes()).hasSize(3).noneMatch(ClusterNode::safeToStop);
+        awaitReady(); // c may have been the leader
         assertThat(
                         ((Members)
                                         post(
@@ -178,6 +183,12 @@ class AdminApiTest {
                                                 "{'steps':[{'action':'REMOVE','node':'c'}]}"))
                                 .voters())
                 .containsExactly("a", "b");
+    }
+
+    private void awaitReady() {
+        for (Node node : nodes.values()) {
+            assertThat(node.host().group("g").awaitReady()).succeedsWithin(Duration.ofSeconds(30));
+        }
     }
 
     private void rejectsBadInput() {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import com.google.gson.JsonPrimitive;
+import dev.lockstep.raft.harness.client.Await;
 import dev.lockstep.raft.harness.client.NodeClient;
 import dev.lockstep.raft.harness.client.Outcome;
 import java.nio.file.Path;
@@ -144,8 +146,14 @@ class OperationsIT {
         return JsonParser.parseString(status).getAsJsonObject().get("failuresTolerated").getAsInt();
     }
 
-    private static String leader(OperatedCluster cluster) {
-        return group(cluster).get("leader").getAsString();
+    private static String leader(OperatedCluster cluster) throws InterruptedException {
+        return Await.value(
+                Await.DEFAULT_TIMEOUT,
+                () -> "the group has no leader",
+                () ->
+                        group(cluster).get("leader") instanceof JsonPrimitive name
+                                ? name.getAsString()
+                                : null);
     }
 
     private static List<String> members(OperatedCluster cluster, String kind) {
