@@ -39,7 +39,7 @@ public record MemoryLimit(long membersBytes, long overrideBytes) {
         if (stored == null) {
             return 0;
         }
-        long overhead = ENTRY_BYTES + (stored.isVolatile() ? DEADLINE_BYTES : 0);
+        long overhead = (long) ENTRY_BYTES + (stored.isVolatile() ? DEADLINE_BYTES : 0);
         return overhead + sizeOf(key.bytes()) + sizeOf(stored.value());
     }
 
