@@ -51,7 +51,6 @@ final class SimulatedEnvironment implements Environment {
     private final Map<NodeId, Machine> machines = new HashMap<>();
     private int processCount;
     private boolean hasSleeper;
-    private volatile boolean isStuck;
 
     /** The state of a node that survives restarts. */
     private static final class Machine {
@@ -228,7 +227,6 @@ final class SimulatedEnvironment implements Environment {
 
     /** Closes all hosts to release a blocked test. The test still fails. */
     private void stuck() {
-        isStuck = true;
         for (Machine machine : machines.values()) {
             RaftHost host = machine.host;
             if (host != null) {
@@ -243,7 +241,7 @@ final class SimulatedEnvironment implements Environment {
 
     @Override
     public @Nullable String misuse() {
-        return isStuck ? TestThread.STUCK : null;
+        return thread.wasBlocked() ? TestThread.STUCK : null;
     }
 
     @Override

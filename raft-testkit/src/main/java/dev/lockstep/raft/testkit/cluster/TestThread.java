@@ -60,6 +60,7 @@ final class TestThread {
     private long turns;
     private boolean passing;
     private boolean closed;
+    private volatile boolean blocked;
 
     /**
      * @param stuck releases a test that is blocked on a future that cannot complete
@@ -178,6 +179,11 @@ final class TestThread {
         ended.forEach(each -> each.future().completeExceptionally(each.killed()));
     }
 
+    /** Returns whether the watchdog had to release the test. */
+    boolean wasBlocked() {
+        return blocked;
+    }
+
     void close() {
         enter();
         closed = true;
@@ -202,6 +208,7 @@ final class TestThread {
                 }
                 now = turns;
                 if (now == turnsBefore && last != null && waitsForFuture(last)) {
+                    blocked = true; // first, because the released test reads it
                     failAll();
                     stuck.run();
                     return;
