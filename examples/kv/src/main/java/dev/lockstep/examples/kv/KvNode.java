@@ -164,7 +164,10 @@ public final class KvNode implements AutoCloseable {
             AdminServer admin = host.extension(AdminServer.class);
             if (admin != null) {
                 admin.addReadinessCheck(
-                        () -> bound.get() || host.groups().isEmpty() ? List.of() : List.of("the Redis port is not bound yet"));
+                        () ->
+                                bound.get() || host.groups().isEmpty()
+                                        ? List.of()
+                                        : List.of("the Redis port is not bound yet"));
             }
             KvStore store = new KvStore();
             RaftGroup group = host.open(GROUP, founders, store);

@@ -91,8 +91,9 @@ class KvNodeHttpTest {
                         .contains("lockstep_groups{node=\"n1\"} 1.0")
                         .contains("lockstep_ready{node=\"n1\"} 1.0")
                         .contains("lockstep_log_write_seconds_bucket{")
+                        // A leader also proposes the memory limit.
                         .containsPattern(
-                                "lockstep_proposal_seconds_count\\{group=\"kv\",node=\"n1\"\\} 5")
+                                "lockstep_proposal_seconds_count\\{group=\"kv\",node=\"n1\"\\} [56]\\b")
                         .contains("jvm_memory_used_bytes");
             }
             await().until(() -> get(one, "/ready").statusCode() == 503);

@@ -32,7 +32,8 @@ public final class MemoryLimitTicker implements AutoCloseable {
     private final RaftGroup group;
     private final KvStore store;
     private final ScheduledExecutorService timer =
-            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("redis-maxmemory", true));
+            Executors.newSingleThreadScheduledExecutor(
+                    new DefaultThreadFactory("redis-maxmemory", true));
     private volatile boolean inFlight;
 
     /**

@@ -68,7 +68,8 @@ class InvalidCommandsTest {
                 if (reply instanceof Reply.Failure failure) {
                     assertThat(failure.text())
                             .as("seed %s: %s", seed, words)
-                            .matches("(?s)(ERR|NOPROTO|TRYAGAIN|CLUSTERDOWN|EXECABORT|WRONGPASS|BUSYKEY) .*");
+                            .matches(
+                                    "(?s)(ERR|NOPROTO|TRYAGAIN|CLUSTERDOWN|EXECABORT|WRONGPASS|BUSYKEY) .*");
                 }
                 server.clock.advance(random.nextInt(100));
             }
@@ -81,7 +82,7 @@ class InvalidCommandsTest {
                         .map(command -> ((Reply.Array) command).all().get(0))
                         .map(name -> ((Reply.Bulk) name).bytes().asString())
                         // After these, commands no longer run at once with one reply each.
-.filter(name -> !name.matches("quit|multi|.*subscribe"))
+                        .filter(name -> !name.matches("quit|multi|.*subscribe"))
                         .toList();
     }
 
