@@ -1,8 +1,6 @@
 package dev.lockstep.raft.benchmarks.coordination;
 
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
+import dev.lockstep.raft.benchmarks.process.RequestLoop;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,13 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/**
- * The main class of a server or of the clients' process. It responds once when it is ready, and
- * then with a {@link Result} for each line "WORKLOAD DURATION". It exits at the end of its input.
- */
+/** The main class of a server or of the clients' process. */
 public final class Worker {
-    /** Sets responses apart from the output of JVM options such as JFR. */
-    static final String RESPONSE = "response: ";
+    /** Asks for the {@link Result} of a workload. */
+    record Request(String workload, long millis) {}
 
     static final String EXCLUSION = "exclusion";
 
@@ -25,13 +20,10 @@ public final class Worker {
 
     /** Arguments: system, ports, and then "server INDEX" or "clients THREADS CONNECTIONS". */
     public static void main(String[] arguments) throws Exception {
-        // The system's threads would keep the process alive.
-        Thread.currentThread()
-                .setUncaughtExceptionHandler(
-                        (thread, failure) -> {
-                            failure.printStackTrace();
-                            System.exit(1);
-                        });
+        RequestLoop.serve(Request.class, () -> start(arguments));
+    }
+
+    private static RequestLoop.Handler<Request> start(String[] arguments) throws Exception {
         Adapter adapter = Product.valueOf(arguments[0]).adapter();
         List<Ports> servers = Ports.parse(arguments[1]);
         int number = Integer.parseInt(arguments[3]);
@@ -39,15 +31,11 @@ public final class Worker {
                 arguments[2].equals("server")
                         ? adapter.serve(number, servers, Path.of("data").toAbsolutePath())
                         : clientWorkloads(adapter, servers, number, Integer.parseInt(arguments[4]));
-        System.out.println(RESPONSE + "ready");
-        var in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String line = in.readLine(); line != null; line = in.readLine()) {
-            String[] command = line.split(" ", -1);
-            Window window = new Window(Duration.parse(command[1]), System::nanoTime);
-            Objects.requireNonNull(workloads.get(command[0]), line).run(window);
-            System.out.println(RESPONSE + window.result().format());
-        }
-        System.exit(0);
+        return request -> {
+            Window window = new Window(Duration.ofMillis(request.millis()), System::nanoTime);
+            Objects.requireNonNull(workloads.get(request.workload())).run(window);
+            return window.result();
+        };
     }
 
     private static Map<String, Workload> clientWorkloads(

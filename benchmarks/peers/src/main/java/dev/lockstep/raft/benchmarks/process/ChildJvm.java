@@ -1,0 +1,126 @@
+package dev.lockstep.raft.benchmarks.process;
+
+import com.google.gson.Gson;
+import java.io.BufferedReader;
+import java.io.EOFException;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** A child JVM that runs a {@link RequestLoop} in a directory of its own. */
+public final class ChildJvm {
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final int EXIT_SECONDS = 20;
+    private static final Gson GSON = new Gson();
+
+    private final Path log;
+    private final Process process;
+
+    public ChildJvm(
+            Path directory,
+            List<String> flags,
+            String classPath,
+            Class<?> main,
+            String... arguments)
+            throws IOException {
+        log = Files.createDirectories(directory).resolve("output.log");
+        List<String> command = new ArrayList<>();
+        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(flags);
+        command.addAll(List.of("-cp", classPath, main.getName()));
+        command.addAll(List.of(arguments));
+        process =
+                new ProcessBuilder(command)
+                        .directory(directory.toFile())
+                        .redirectError(ProcessBuilder.Redirect.appendTo(log.toFile()))
+                        .start();
+        Runtime.getRuntime().addShutdownHook(new Thread(this::kill));
+    }
+
+    /** Returns this JVM's class path, in a form that is valid in any directory. */
+    public static String ownClassPath() {
+        return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .map(entry -> new File(entry).getAbsolutePath())
+                .collect(Collectors.joining(File.pathSeparator));
+    }
+
+    /** Stops the processes and waits for their exit. */
+    public static void stopAll(List<ChildJvm> children) {
+        children.stream().map(ChildJvm::stop).toList().forEach(CompletableFuture::join);
+    }
+
+    public void awaitReady() throws IOException, InterruptedException {
+        receive(String.class, Duration.ZERO);
+    }
+
+    public void send(Object request) throws IOException {
+        process.outputWriter(StandardCharsets.UTF_8).append(GSON.toJson(request) + "\n").flush();
+    }
+
+    /** Waits for the response to a request that should take about {@code expected}. */
+    public <T> T receive(Class<T> type, Duration expected)
+            throws IOException, InterruptedException {
+        long seconds = expected.multipliedBy(2).plus(PATIENCE).toSeconds();
+        FutureTask<String> response = new FutureTask<>(this::readResponse);
+        new Thread(response, "child-output").start();
+        try {
+            return GSON.fromJson(response.get(seconds, TimeUnit.SECONDS), type);
+        } catch (ExecutionException e) {
+            throw new IOException("a process failed; see " + log, e);
+        } catch (TimeoutException e) {
+            throw new IOException("no response within " + seconds + " s; see " + log, e);
+        }
+    }
+
+    /** Fails if the process has exited: two servers of three would still produce figures. */
+    public void checkAlive() throws IOException {
+        if (!process.isAlive()) {
+            throw new IOException("a process exited; see " + log);
+        }
+    }
+
+    /** Returns the processes that the child started, followed by the child. */
+    public List<ProcessHandle> processes() {
+        return Stream.concat(process.descendants(), Stream.of(process.toHandle())).toList();
+    }
+
+    private void kill() {
+        if (process.isAlive()) {
+            processes().forEach(ProcessHandle::destroyForcibly);
+        }
+    }
+
+    /** Sends SIGTERM first, so that JFR can write its recording. */
+    private CompletableFuture<Process> stop() {
+        process.destroy();
+        return process.onExit()
+                .completeOnTimeout(process, EXIT_SECONDS, TimeUnit.SECONDS)
+                .thenRun(this::kill)
+                .thenCompose(killed -> process.onExit());
+    }
+
+    private String readResponse() throws IOException {
+        BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+        for (String line = output.readLine(); line != null; line = output.readLine()) {
+            if (line.startsWith(RequestLoop.RESPONSE)) {
+                return line.substring(RequestLoop.RESPONSE.length());
+            }
+            Files.writeString(log, line + "\n", StandardOpenOption.APPEND);
+        }
+        throw new EOFException();
+    }
+}

@@ -1,0 +1,5 @@
+/** Child processes and ports for the comparison benchmarks. */
+@NullMarked
+package dev.lockstep.raft.benchmarks.process;
+
+import org.jspecify.annotations.NullMarked;

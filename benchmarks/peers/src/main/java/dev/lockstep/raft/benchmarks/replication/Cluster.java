@@ -1,0 +1,142 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.process.FreePorts;
+import dev.lockstep.raft.benchmarks.replication.adapter.NodeConfig;
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.adapter.SharedCertificate;
+import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.load.Measurement;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/** The node processes of one system. Closing it deletes their data and keeps their logs. */
+final class Cluster implements AutoCloseable {
+    private static final int WAIT_SECONDS = 60;
+    private static final int POLL_MILLIS = 50;
+    private static final int STABLE_POLLS = 5;
+
+    private final List<ChildJvm> nodes = new ArrayList<>();
+    private final List<DelayProxy> proxies = new ArrayList<>();
+    private final ScratchSpace scratch = new ScratchSpace();
+
+    /** Starts the nodes and returns the leader. */
+    ChildJvm start(Launcher launcher, Product product, Topology topology)
+            throws IOException, InterruptedException {
+        Path directory = launcher.newDirectory(product.toString());
+        int size = topology.nodes();
+        String keyStore = topology.tls() ? SharedCertificate.create(directory, size) : null;
+        String memory = scratch.sharedMemory(directory).toString();
+        int firstPort = FreePorts.range(size * NodeConfig.PORTS_PER_NODE);
+        Duration delay = topology.delay();
+        for (int i = 0; i < size; i++) {
+            var config = new NodeConfig(i, size, firstPort, !delay.isZero(), keyStore, memory);
+            if (config.proxied()) {
+                proxies.add(new DelayProxy(config.advertisedPort(i), config.listenPort(), delay));
+            }
+            Path home = directory.resolve("node-" + i);
+            scratch.add(home.resolve(NodeConfig.DATA));
+            nodes.add(launcher.start(product, home, config));
+        }
+        for (ChildJvm node : nodes) {
+            node.awaitReady();
+        }
+        return awaitLeader();
+    }
+
+    static <T> T ask(ChildJvm node, Worker.Action action, Class<T> type)
+            throws IOException, InterruptedException {
+        node.checkAlive();
+        node.send(new Worker.Request(action, null, 0));
+        return node.receive(type, Duration.ZERO);
+    }
+
+    static Measurement run(ChildJvm leader, Load load, Duration length)
+            throws IOException, InterruptedException {
+        leader.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
+        return leader.receive(Measurement.class, length);
+    }
+
+    /** Returns the deadline for {@link #pause}. */
+    static long deadlineNanos() {
+        return System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_SECONDS);
+    }
+
+    /** Sleeps between two polls, or reports the problem if the deadline has passed. */
+    static void pause(long deadlineNanos, String problem) throws IOException, InterruptedException {
+        if (System.nanoTime() - deadlineNanos > 0) {
+            throw new IOException("after " + WAIT_SECONDS + " s, " + problem);
+        }
+        Thread.sleep(POLL_MILLIS);
+    }
+
+    List<ChildJvm> nodes() {
+        return List.copyOf(nodes);
+    }
+
+    /** Waits until the same node is the only leader in several consecutive polls. */
+    ChildJvm awaitLeader() throws IOException, InterruptedException {
+        long deadlineNanos = deadlineNanos();
+        List<Boolean> previous = List.of();
+        int stable = 0;
+        while (stable < STABLE_POLLS) {
+            pause(deadlineNanos, "there is no stable leader");
+            List<Boolean> leads = askAll(Worker.Action.IS_LEADER, Boolean.class);
+            boolean same = Collections.frequency(leads, true) == 1 && leads.equals(previous);
+            stable = same ? stable + 1 : 0;
+            previous = leads;
+        }
+        return nodes.get(previous.indexOf(true));
+    }
+
+    /** Waits until all nodes have applied the same commands. */
+    void awaitConvergence() throws IOException, InterruptedException {
+        long deadlineNanos = deadlineNanos();
+        List<String> digests = askAll(Worker.Action.DIGEST, String.class);
+        while (Set.copyOf(digests).size() > 1) {
+            pause(deadlineNanos, "the replicas differ: " + digests);
+            digests = askAll(Worker.Action.DIGEST, String.class);
+        }
+    }
+
+    /** Returns the user and system time of all nodes so far. */
+    Duration cpuTime() throws IOException {
+        Duration total = Duration.ZERO;
+        for (ChildJvm node : nodes) {
+            node.checkAlive();
+            for (ProcessHandle process : node.processes()) {
+                Optional<Duration> time = process.info().totalCpuDuration();
+                if (time.isEmpty()) {
+                    throw new IOException("cannot read the CPU time of process " + process.pid());
+                }
+                total = total.plus(time.get());
+            }
+        }
+        return total;
+    }
+
+    private <T> List<T> askAll(Worker.Action action, Class<T> type)
+            throws IOException, InterruptedException {
+        List<T> responses = new ArrayList<>();
+        for (ChildJvm node : nodes) {
+            responses.add(ask(node, action, type));
+        }
+        return responses;
+    }
+
+    @Override
+    public void close() throws IOException {
+        ChildJvm.stopAll(nodes);
+        scratch.close();
+        for (DelayProxy proxy : proxies) {
+            proxy.close();
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.report.Metric;
+import dev.lockstep.raft.benchmarks.replication.report.Report;
+import dev.lockstep.raft.benchmarks.replication.report.Sample;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+
+/** Measures the time from a SIGKILL of the leader under load to the next leader's first commit. */
+record Failover(Launcher launcher, Report report, Duration warmUp) {
+    private static final Cell CELL = new Cell(Suite.FAILOVER, Load.writes(16));
+
+    void run(Product product, int round) throws InterruptedException {
+        Sample sample;
+        try (Cluster cluster = new Cluster()) {
+            Cluster.run(
+                    cluster.start(launcher, product, CELL.suite().topology()), CELL.load(), warmUp);
+            sample = Sample.measured(round, Map.of(Metric.DOWNTIME, (double) killLeader(cluster)));
+        } catch (IOException e) {
+            sample = Sample.failed(round, e);
+        }
+        report.add(CELL.scenario(), product.toString(), sample);
+    }
+
+    private static long killLeader(Cluster cluster) throws IOException, InterruptedException {
+        cluster.awaitConvergence();
+        ChildJvm leader = cluster.awaitLeader();
+        List<ChildJvm> followers = new ArrayList<>(cluster.nodes());
+        followers.remove(leader);
+        for (ChildJvm follower : followers) {
+            Cluster.ask(follower, Worker.Action.START_PROBE, Boolean.class);
+        }
+        leader.send(
+                new Worker.Request(Worker.Action.RUN, CELL.load(), TimeUnit.MINUTES.toMillis(1)));
+        // Random, so that kills do not line up with heartbeats.
+        Thread.sleep(ThreadLocalRandom.current().nextLong(500, 1_000));
+        leader.checkAlive();
+        List<ProcessHandle> processes = leader.processes();
+        long killedMillis = System.currentTimeMillis();
+        processes.forEach(ProcessHandle::destroyForcibly);
+        long committedMillis = awaitCommit(followers);
+        if (committedMillis < killedMillis) {
+            throw new IOException("the leader changed before the kill");
+        }
+        return committedMillis - killedMillis;
+    }
+
+    private static long awaitCommit(List<ChildJvm> followers)
+            throws IOException, InterruptedException {
+        long deadlineNanos = Cluster.deadlineNanos();
+        while (true) {
+            Cluster.pause(deadlineNanos, "no new leader has committed a write");
+            for (ChildJvm follower : followers) {
+                long millis = Cluster.ask(follower, Worker.Action.PROBE_RESULT, Long.class);
+                if (millis != 0) {
+                    return millis;
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import com.google.gson.Gson;
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.replication.adapter.NodeConfig;
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import java.io.File;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+
+/**
+ * Starts nodes, each with the class path of its own system.
+ *
+ * @param run the directory of this run
+ * @param classPaths the directory in which {@code benchmarks/run} lists each peer's libraries
+ */
+record Launcher(Path run, Path classPaths, List<String> flags) {
+    Path newDirectory(String name) throws IOException {
+        return Files.createTempDirectory(Files.createDirectories(run.resolve("logs")), name + "-");
+    }
+
+    ChildJvm start(Product product, Path home, NodeConfig config) throws IOException {
+        List<String> all = new ArrayList<>(flags);
+        // A killed process leaves its unpacked native libraries behind.
+        all.add("-Djava.io.tmpdir=" + Files.createDirectories(home.resolve(NodeConfig.DATA)));
+        String json = new Gson().toJson(config);
+        return new ChildJvm(home, all, classPath(product), Worker.class, product.name(), json);
+    }
+
+    private String classPath(Product product) throws IOException {
+        if (product == Product.LOCKSTEP) {
+            return ChildJvm.ownClassPath();
+        }
+        Path libraries = classPaths.resolve(product.toString());
+        if (!Files.exists(libraries)) {
+            throw new IOException(libraries + " is missing; benchmarks/run creates it");
+        }
+        return String.join(
+                File.pathSeparator,
+                location(Worker.class),
+                location(Gson.class),
+                location(Histogram.class),
+                Files.readString(libraries).strip());
+    }
+
+    private static String location(Class<?> type) throws IOException {
+        try {
+            return Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI())
+                    .toString();
+        } catch (URISyntaxException e) {
+            throw new IOException("cannot locate " + type, e);
+        }
+    }
+}

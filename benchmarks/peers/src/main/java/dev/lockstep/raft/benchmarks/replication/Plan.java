@@ -1,0 +1,100 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.load.Load;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.DoubleStream;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/** The command-line options that select what to measure, and for how long. */
+final class Plan {
+    @Option(names = "--systems", split = ",", description = "Systems to compare.")
+    List<Product> systems = new ArrayList<>(List.of(Product.values()));
+
+    @Option(names = "--suites", split = ",", description = "Groups of measurements.")
+    List<Suite> suites = new ArrayList<>(List.of(Suite.values()));
+
+    @Option(
+            names = "--cells",
+            split = ",",
+            defaultValue = "1x256,16x256,64x1024,512x128,128x16384",
+            description = "IN_FLIGHTxBYTES for the writes suite.")
+    List<Load> cells = new ArrayList<>();
+
+    @Option(
+            names = "--variant-cells",
+            split = ",",
+            defaultValue = "1x256,64x1024",
+            description = "IN_FLIGHTxBYTES for tls, five-nodes and delay.")
+    List<Load> variantCells = new ArrayList<>();
+
+    @Option(names = "--reads", split = ",", description = "Reads in flight.")
+    List<Integer> reads = new ArrayList<>(List.of(1, 64));
+
+    @Option(names = "--rates", split = ",", description = "Writes per second in the open loop.")
+    List<Integer> rates = new ArrayList<>(List.of(1_000, 10_000, 50_000));
+
+    @Option(names = "--rounds", description = "Repetitions of every measurement.")
+    int rounds = 3;
+
+    @Option(names = "--kills", description = "Failovers per system and round.")
+    int kills = 1;
+
+    @Option(names = "--warm-up", description = "Seconds of warm-up per cluster.")
+    double warmUpSeconds = 30;
+
+    @Option(names = "--seconds", description = "Seconds of measurement per cell.")
+    double seconds = 6;
+
+    /** Returns the reason why the options are invalid, if they are. */
+    Optional<String> problem() {
+        if (Stream.of(reads, rates, List.of(rounds, kills))
+                .flatMap(List::stream)
+                .anyMatch(value -> value < 1)) {
+            return Optional.of("--reads, --rates, --rounds and --kills must be at least 1");
+        }
+        if (!DoubleStream.of(seconds, warmUpSeconds).allMatch(s -> s >= 0.1 && s <= 3_600)) {
+            return Optional.of("--seconds and --warm-up must be from 0.1 to 3600");
+        }
+        return Optional.empty();
+    }
+
+    Duration warmUp() {
+        return Duration.ofMillis(Math.round(warmUpSeconds * 1_000));
+    }
+
+    Duration length() {
+        return Duration.ofMillis(Math.round(seconds * 1_000));
+    }
+
+    /** Returns the cells, in groups that can share a cluster. */
+    List<List<Cell>> cellGroups() {
+        Map<Topology, List<Cell>> groups =
+                suites.stream()
+                        .flatMap(suite -> loads(suite).map(load -> new Cell(suite, load)))
+                        .distinct()
+                        .collect(
+                                Collectors.groupingBy(
+                                        cell -> cell.suite().topology(),
+                                        LinkedHashMap::new,
+                                        Collectors.toList()));
+        return List.copyOf(groups.values());
+    }
+
+    private Stream<Load> loads(Suite suite) {
+        return switch (suite) {
+            case WRITES -> cells.stream();
+            case READS -> reads.stream().map(Load::reads);
+            case OPEN_LOOP -> rates.stream().map(Load::openLoop);
+            case TLS, FIVE_NODES, DELAY -> variantCells.stream();
+            case FLOOR, FAILOVER -> Stream.empty();
+        };
+    }
+}

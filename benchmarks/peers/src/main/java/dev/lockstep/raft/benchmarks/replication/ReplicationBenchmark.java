@@ -1,0 +1,138 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.report.Report;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Compares Lockstep with other Raft implementations, in interleaved rounds. */
+@CommandLine.Command(name = "benchmarks/run peers", sortOptions = false, showDefaultValues = true)
+public final class ReplicationBenchmark implements Callable<Integer> {
+    /** Aeron needs the module options. */
+    private static final List<String> JVM_FLAGS =
+            List.of(
+                    "-Xms512m",
+                    "-Xmx512m",
+                    "-XX:+UseG1GC",
+                    "-XX:+ExitOnOutOfMemoryError",
+                    "-Djava.net.preferIPv4Stack=true",
+                    "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+                    "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
+                    "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
+                    "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
+
+    @Parameters(paramLabel = "DIRECTORY", description = "Receives a new subdirectory for each run.")
+    private Path directory = Path.of("");
+
+    @Mixin private Plan plan = new Plan();
+
+    @Option(names = "--jvm", description = "An additional flag for every node's JVM.")
+    private List<String> extraFlags = new ArrayList<>();
+
+    @Option(names = "--class-paths", required = true, hidden = true)
+    private Path classPaths = Path.of("");
+
+    @Option(names = "--help", usageHelp = true, description = "Prints this help.")
+    boolean help;
+
+    private final String commandLine;
+
+    private ReplicationBenchmark(String[] arguments) {
+        commandLine =
+                Arrays.stream(arguments)
+                        .filter(argument -> !argument.startsWith("--class-paths="))
+                        .collect(Collectors.joining(" ", "benchmarks/run peers ", ""));
+    }
+
+    /** Runs the benchmark. Exits with 1 if a measurement failed, or 2 if an argument is invalid. */
+    public static void main(String[] arguments) {
+        CommandLine command = new CommandLine(new ReplicationBenchmark(arguments));
+        command.registerConverter(Load.class, Load::parse);
+        System.exit(command.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        Optional<String> problem = plan.problem();
+        if (problem.isPresent()) {
+            return invalid(problem.get());
+        }
+        Path run;
+        try {
+            if (Files.getFileStore(Files.createDirectories(directory)).type().equals("tmpfs")) {
+                return invalid(directory + " is on tmpfs, where fsync does nothing; use a disk");
+            }
+            run = Files.createTempDirectory(directory.toAbsolutePath(), "run-");
+        } catch (IOException e) {
+            return invalid(directory + " is not a writable directory: " + e);
+        }
+        List<String> flags = Stream.concat(JVM_FLAGS.stream(), extraFlags.stream()).toList();
+        Launcher launcher = new Launcher(run, classPaths, flags);
+        Map<String, String> environment = Environment.describe(launcher);
+        environment.put("command", commandLine);
+        List<Product> order = installedSystems(environment);
+        Report report = new Report(run, environment, System.err::println);
+        System.err.println("Results and logs: " + run);
+        for (int round = 1; round <= plan.rounds; round++) {
+            runRound(round, order, launcher, report);
+            Collections.rotate(order, -1);
+        }
+        System.out.print(report.markdown());
+        return report.hasFailures() ? 1 : 0;
+    }
+
+    private List<Product> installedSystems(Map<String, String> environment) {
+        List<Product> systems = new ArrayList<>(plan.systems.stream().distinct().toList());
+        if (systems.contains(Product.ETCD)) {
+            try {
+                environment.put("etcd", Environment.etcdVersion());
+            } catch (IOException e) {
+                System.err.println("Skipping etcd; put it on the PATH. " + e.getMessage());
+                environment.put("etcd", "skipped, not installed");
+                systems.remove(Product.ETCD);
+            }
+        }
+        return systems;
+    }
+
+    private void runRound(int round, List<Product> order, Launcher launcher, Report report)
+            throws IOException, InterruptedException {
+        if (plan.suites.contains(Suite.FLOOR)) {
+            new Floor(launcher, report, plan.length()).run(round);
+        }
+        CellRunner runner = new CellRunner(launcher, report, plan.warmUp(), plan.length());
+        for (List<Cell> cells : plan.cellGroups()) {
+            for (Product product : order) {
+                runner.run(product, round, cells);
+            }
+        }
+        if (plan.suites.contains(Suite.FAILOVER)) {
+            Failover failover = new Failover(launcher, report, plan.length().dividedBy(2));
+            for (int kill = 0; kill < plan.kills; kill++) {
+                for (Product product : order) {
+                    failover.run(product, round);
+                }
+            }
+        }
+    }
+
+    private static int invalid(String message) {
+        System.err.println(message);
+        return CommandLine.ExitCode.USAGE;
+    }
+}

@@ -1,0 +1,25 @@
+package dev.lockstep.raft.benchmarks.replication.adapter;
+
+import java.util.concurrent.CompletableFuture;
+
+/** One running node of a measured system. It runs until the process exits. Thread-safe. */
+public interface Adapter {
+    /** Returns whether this node is the leader and accepts writes. */
+    boolean isLeader() throws Exception;
+
+    /**
+     * Replicates a command.
+     *
+     * @param command bytes that the adapter may keep; the first eight are unique in this process
+     * @return a future that completes when a majority has synced and this node has applied it
+     */
+    CompletableFuture<?> write(byte[] command) throws Exception;
+
+    /** Reads linearizably, without a lease. Requires {@link Feature#READS}. */
+    default CompletableFuture<?> read() throws Exception {
+        throw new UnsupportedOperationException("this adapter has no linearizable reads");
+    }
+
+    /** Returns a value that is equal on nodes that have applied the same commands. */
+    String digest() throws Exception;
+}

@@ -1,0 +1,9 @@
+package dev.lockstep.raft.benchmarks.replication.adapter;
+
+/** A capability that a measurement requires of an adapter. */
+public enum Feature {
+    WRITES,
+    READS,
+    TLS,
+    DELAY
+}

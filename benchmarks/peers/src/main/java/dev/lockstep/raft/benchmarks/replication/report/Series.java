@@ -1,0 +1,51 @@
+package dev.lockstep.raft.benchmarks.replication.report;
+
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The samples of one system in one scenario. */
+record Series(String system, List<Sample> samples) {
+    boolean isLockstep() {
+        return system.equals(Product.LOCKSTEP.toString());
+    }
+
+    OptionalDouble median(Metric metric) {
+        double[] values = sorted(metric);
+        int count = values.length;
+        return count == 0
+                ? OptionalDouble.empty()
+                : OptionalDouble.of((values[(count - 1) / 2] + values[count / 2]) / 2);
+    }
+
+    /** Formats the median, followed by the range if the samples differ. */
+    String format(Metric metric) {
+        double[] values = sorted(metric);
+        if (values.length == 0) {
+            return "";
+        }
+        String median = metric.format(median(metric).orElseThrow());
+        String min = metric.format(values[0]);
+        String max = metric.format(values[values.length - 1]);
+        return min.equals(max) ? median : median + " (" + min + " to " + max + ")";
+    }
+
+    /** Explains the samples that have no values. */
+    String notes() {
+        List<String> notes =
+                samples.stream().map(Sample::note).filter(note -> !note.isEmpty()).toList();
+        String text = notes.stream().distinct().collect(Collectors.joining("; "));
+        boolean partial = !notes.isEmpty() && notes.size() < samples.size();
+        return partial ? notes.size() + " of " + samples.size() + " missing, " + text : text;
+    }
+
+    private double[] sorted(Metric metric) {
+        return samples.stream()
+                .flatMap(sample -> Stream.ofNullable(sample.values().get(metric)))
+                .mapToDouble(Double::doubleValue)
+                .sorted()
+                .toArray();
+    }
+}

@@ -1,0 +1,61 @@
+package dev.lockstep.raft.benchmarks.replication.report;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import javax.xml.parsers.DocumentBuilderFactory;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ReportTest {
+    private static final Scenario WRITE = Scenario.SINGLE_WRITE;
+
+    @TempDir Path directory;
+
+    @Test
+    void comparesMediansWithTheBestPeerOfEachMetricAndWithTheFloor() {
+        Report report = new Report(directory, Map.of(), line -> {});
+        report.add(Scenario.FLOOR, Report.FLOOR_TOTAL, sample(1, 0.5));
+        report.add(WRITE, "lockstep", sample(900, 1));
+        report.add(WRITE, "lockstep", sample(100, 1));
+        report.add(WRITE, "lockstep", sample(600, 1));
+        report.add(WRITE, "jraft", sample(300, 8));
+        report.add(WRITE, "ratis", sample(200, 4));
+
+        assertThat(report.markdown())
+                .contains("| lockstep | 600 (100 to 900) | 1.00 |")
+                .contains("| lockstep / best peer | 2.00 | 0.25 |")
+                .contains("p50 / floor: lockstep 2.00, jraft 16.00, ratis 8.00");
+        assertThat(report.hasFailures()).isFalse();
+    }
+
+    @Test
+    void everyFormatExplainsMissingSamples() throws Exception {
+        Report report = new Report(directory, Map.of(), line -> {});
+        report.add(WRITE, "lockstep", sample(900, 1));
+        report.add(WRITE, "lockstep", Sample.failed(2, new IOException("a < b & c")));
+        report.add(WRITE, "aeron", Sample.notRun(1, "uses UDP"));
+
+        var svg =
+                DocumentBuilderFactory.newDefaultInstance()
+                        .newDocumentBuilder()
+                        .parse(directory.resolve("writes-throughput.svg").toFile());
+        for (String text :
+                List.of(
+                        svg.getDocumentElement().getTextContent(),
+                        Files.readString(directory.resolve("results.md")),
+                        Files.readString(directory.resolve("results.json")))) {
+            assertThat(text).contains("ops/s", "900", "failed: a < b & c", "not run: uses UDP");
+        }
+        assertThat(report.markdown()).contains("1 of 2 missing").doesNotContain("best peer");
+        assertThat(report.hasFailures()).isTrue();
+    }
+
+    private static Sample sample(double throughput, double p50) {
+        return Sample.measured(1, Map.of(Metric.THROUGHPUT, throughput, Metric.P50, p50));
+    }
+}
