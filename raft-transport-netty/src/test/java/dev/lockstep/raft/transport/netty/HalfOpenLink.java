@@ -25,6 +25,9 @@ final class HalfOpenLink implements AutoCloseable {
     /** After each 8 KiB; 0 for a fast link. */
     volatile long pauseNanos;
 
+    /** A connection is closed once it has carried this many bytes in one direction. */
+    volatile long maxConnectionBytes = Long.MAX_VALUE;
+
     HalfOpenLink(InetSocketAddress target) throws IOException {
         this.target = target;
         server.setReceiveBufferSize(64 * 1024); // what is on its way is to be little
@@ -38,13 +41,6 @@ final class HalfOpenLink implements AutoCloseable {
     /** From now on nothing arrives on the connections that are there; new ones work. */
     void swallow() {
         firstAlive = sockets.size();
-    }
-
-    /** Ends the connections that are there; new ones work. */
-    void cut() throws IOException {
-        for (Socket socket : sockets) {
-            socket.close();
-        }
     }
 
     private void acceptAll() throws IOException {
@@ -63,8 +59,14 @@ final class HalfOpenLink implements AutoCloseable {
         InputStream in = from.getInputStream();
         OutputStream out = to.getOutputStream();
         byte[] bytes = new byte[8192];
+        long carried = 0;
         int count = in.read(bytes);
         while (count >= 0) {
+            carried += count;
+            if (carried > maxConnectionBytes) {
+                from.close();
+                break;
+            }
             if (number >= firstAlive) {
                 out.write(bytes, 0, count);
             }
@@ -98,6 +100,8 @@ final class HalfOpenLink implements AutoCloseable {
     @Override
     public void close() throws IOException {
         server.close();
-        cut();
+        for (Socket socket : sockets) {
+            socket.close();
+        }
     }
 }
