@@ -32,6 +32,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -126,6 +127,7 @@ final class GroupOpener {
             }
         }
         createReplicas(all);
+        writer.forget(all.stream().map(Request::group).collect(Collectors.toSet()));
         for (Request request : all) {
             try {
                 if (!request.isClosed()) {
@@ -153,7 +155,6 @@ final class GroupOpener {
     }
 
     private RecoveredReplica recover(Request request) throws IOException {
-        writer.forget(request.group());
         RecoveredReplica recovered = store.replica(request.group(), request.asWitness());
         if (recovered.id().isWitness() != request.asWitness()) {
             throw new StorageException(OpeningFaults.otherKind(recovered.id(), request.group()));

@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -232,10 +233,10 @@ public final class GroupCommitWriter {
         inFlight = unsynced.size() + waiting.size();
     }
 
-    /** Drops the queued writes of a closed replica. Called on the log loop. */
-    public void forget(GroupId group) {
-        waiting.removeIf(job -> job.write().group().equals(group));
-        queue.removeIf(job -> job.write().group().equals(group));
+    /** Drops the queued writes of closed replicas, in one scan. Called on the log loop. */
+    public void forget(Set<GroupId> groups) {
+        waiting.removeIf(job -> groups.contains(job.write().group()));
+        queue.removeIf(job -> groups.contains(job.write().group()));
         publishBacklog();
     }
 
@@ -245,7 +246,7 @@ public final class GroupCommitWriter {
      * @throws IOException if {@link LogStore#remove} fails
      */
     public void remove(GroupId group) throws IOException {
-        forget(group);
+        forget(Set.of(group));
         try {
             store.remove(group);
         } finally {

@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -437,7 +438,8 @@ class GroupCommitWriterTest {
     void queuedWritesOfAClosedReplicaAreDropped() {
         add("a");
         add("b");
-        writer.forget(GroupId.of("a"));
+        add("c");
+        writer.forget(Set.of(GroupId.of("a"), GroupId.of("c")));
         writer.flush();
         logLoop.runAll();
         assertThat(calls).containsExactly("append b", "sync");
