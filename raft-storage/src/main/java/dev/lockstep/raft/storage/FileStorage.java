@@ -24,8 +24,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * Stores the logs and snapshots of all groups of a host in one directory. The groups share a
- * write-ahead log of preallocated, fixed-size segments. {@code docs/internals/disk-format.md}
- * specifies the files.
+ * write-ahead log of preallocated segments. {@code docs/internals/disk-format.md} specifies the
+ * files.
  *
  * <p>Instances are immutable; each {@code with} method returns a copy.
  */
@@ -38,9 +38,16 @@ public final class FileStorage implements Storage {
     private static final int SEGMENT_BYTES_STEP = 4 << 10;
     private static final int SEGMENT_BYTES = 64 << 20;
 
+    /**
+     * With its successor this takes 15 MiB. A quarter of it exceeds the default largest command,
+     * which the detection of missing segments relies on.
+     */
+    private static final int FIRST_SEGMENT_BYTES = 5 << 20;
+
     private final DiskOpener opener;
     private final RandomGenerator random;
     private final IoExecutors executors;
+    private final int firstSegmentBytes;
     private final int segmentBytes;
     private final long logBytes;
     private final long snapshotBytesPerSecond;
@@ -53,12 +60,14 @@ public final class FileStorage implements Storage {
             DiskOpener opener,
             RandomGenerator random,
             IoExecutors executors,
+            int firstSegmentBytes,
             int segmentBytes,
             long logBytes,
             long snapshotBytesPerSecond) {
         this.opener = opener;
         this.random = random;
         this.executors = executors;
+        this.firstSegmentBytes = firstSegmentBytes;
         this.segmentBytes = segmentBytes;
         this.logBytes = logBytes;
         this.snapshotBytesPerSecond = snapshotBytesPerSecond;
@@ -78,6 +87,7 @@ public final class FileStorage implements Storage {
                 },
                 new SecureRandom(),
                 IoExecutors.THREADS,
+                FIRST_SEGMENT_BYTES,
                 SEGMENT_BYTES,
                 AUTO_LOG_BYTES,
                 0);
@@ -96,11 +106,24 @@ public final class FileStorage implements Storage {
 
     static FileStorage on(Disk disk, RandomGenerator random, Executor preparing) {
         return new FileStorage(
-                () -> disk, random, IoExecutors.none(preparing), SEGMENT_BYTES, AUTO_LOG_BYTES, 0);
+                () -> disk,
+                random,
+                IoExecutors.none(preparing),
+                FIRST_SEGMENT_BYTES,
+                SEGMENT_BYTES,
+                AUTO_LOG_BYTES,
+                0);
+    }
+
+    /** Returns a copy whose segments grow from the given size, for tests. */
+    FileStorage withFirstSegmentBytes(int bytes) {
+        return new FileStorage(
+                opener, random, executors, bytes, segmentBytes, logBytes, snapshotBytesPerSecond);
     }
 
     /**
-     * Returns a copy with the given size for new segments. The default is 64 MiB. A record that
+     * Returns a copy with the given size for new segments. The default is 64 MiB. A new log starts
+     * with a segment of at most 5 MiB, and each one doubles until it has this size. A record that
      * does not fit gets a larger segment.
      *
      * @param bytes a multiple of 4 KiB, from 8 KiB to 1 GiB
@@ -120,7 +143,14 @@ public final class FileStorage implements Storage {
                             + ": "
                             + bytes);
         }
-        return new FileStorage(opener, random, executors, bytes, logBytes, snapshotBytesPerSecond);
+        return new FileStorage(
+                opener,
+                random,
+                executors,
+                firstSegmentBytes,
+                bytes,
+                logBytes,
+                snapshotBytesPerSecond);
     }
 
     /**
@@ -137,7 +167,13 @@ public final class FileStorage implements Storage {
      */
     public FileStorage withLogBytes(long bytes) {
         return new FileStorage(
-                opener, random, executors, segmentBytes, bytes, snapshotBytesPerSecond);
+                opener,
+                random,
+                executors,
+                firstSegmentBytes,
+                segmentBytes,
+                bytes,
+                snapshotBytesPerSecond);
     }
 
     /**
@@ -153,7 +189,8 @@ public final class FileStorage implements Storage {
             throw new IllegalArgumentException(
                     "snapshot bytes per second must be positive, or 0 for no limit: " + bytes);
         }
-        return new FileStorage(opener, random, executors, segmentBytes, logBytes, bytes);
+        return new FileStorage(
+                opener, random, executors, firstSegmentBytes, segmentBytes, logBytes, bytes);
     }
 
     /**
@@ -196,7 +233,8 @@ public final class FileStorage implements Storage {
                         ? disk
                         : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
         try {
-            return new LogOpener(limited, random, executors, bound, cut).open(cluster, node);
+            return new LogOpener(limited, random, executors, bound, firstSegmentBytes, cut)
+                    .open(cluster, node);
         } catch (DiskFullException e) {
             throw new StorageException(
                     new Fault(

@@ -124,7 +124,10 @@ class OpeningTest {
         }
         Founding founding = new Founding(new UUID(7, 8), Membership.ofVoters(voters), true);
         int vote;
-        FileStorage storage = FileStorage.on(disk, new Random(1)).withSegmentBytes(32 << 20);
+        FileStorage storage =
+                FileStorage.on(disk, new Random(1))
+                        .withFirstSegmentBytes(32 << 20)
+                        .withSegmentBytes(32 << 20);
         try (LogStore store = storage.open(CLUSTER, NODE)) {
             Map<GroupId, Boolean> groups = new HashMap<>();
             for (int i = 0; i < 1_300; i++) {
@@ -164,7 +167,11 @@ class OpeningTest {
                     maker.start();
                 };
         FileStorage failing = FileStorage.on(watched, new Random(2), slow);
-        assertThatThrownBy(() -> failing.withSegmentBytes(32 << 20).open(CLUSTER, NODE))
+        assertThatThrownBy(
+                        () ->
+                                failing.withFirstSegmentBytes(32 << 20)
+                                        .withSegmentBytes(32 << 20)
+                                        .open(CLUSTER, NODE))
                 .hasMessageContaining("Input/output error");
         for (Thread maker : makers) {
             maker.join();

@@ -125,12 +125,16 @@ public final class Recovery {
 
     /**
      * Returns whether a full segment without a header may have been truncated. Only the header
-     * records the length, but a file as long as another segment is assumed complete.
+     * records the length, but a file as long as another segment is assumed complete, unless a
+     * longer successor shows that segments were still growing.
      */
     private boolean mayBeTruncated(Segment last) {
-        return last.state() == Segment.State.HEADLESS
-                && nextBlock == last.blocks()
-                && segments.stream()
+        if (last.state() != Segment.State.HEADLESS || nextBlock != last.blocks()) {
+            return false;
+        }
+        Segment next = prepared();
+        return (next != null && next.blocks() > last.blocks())
+                || segments.stream()
                         .noneMatch(
                                 each ->
                                         each.sequence() != last.sequence()

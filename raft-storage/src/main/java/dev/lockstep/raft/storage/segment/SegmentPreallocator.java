@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.segment.SpareFiles.Spare;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +24,7 @@ public final class SegmentPreallocator implements Closeable {
     private final SegmentFactory factory;
     private final SpareFiles spares;
     private final BackgroundDeleter deleter;
-    private final int blocks;
+    private final SegmentSizes sizes;
     private final RandomGenerator random;
     private final Executor executor;
     private @Nullable CompletableFuture<Segment> next;
@@ -31,7 +32,10 @@ public final class SegmentPreallocator implements Closeable {
     /** The sequence number of {@link #next}. */
     private long nextSequence;
 
-    private @Nullable String nextSpare;
+    /** The size of the next segment, unless it is recycled or oversized. */
+    private int blocks;
+
+    private @Nullable Spare nextSpare;
 
     /** The last disk-full error, until {@link #retryIfFull} finds space. */
     private @Nullable DiskFullException full;
@@ -43,25 +47,30 @@ public final class SegmentPreallocator implements Closeable {
     private long lastTaken;
 
     /**
-     * @param spares recyclable files of the regular size
-     * @param blocks the regular segment size
      * @param executor runs the preallocation; the calling thread in simulation
      */
     public SegmentPreallocator(
             SegmentFactory factory,
             SpareFiles spares,
-            int blocks,
+            SegmentSizes sizes,
             RandomGenerator random,
             Executor executor) {
         this.factory = factory;
         this.spares = spares;
         this.deleter = spares.deleterOn(executor);
-        this.blocks = blocks;
+        this.sizes = sizes;
+        this.blocks = sizes.firstBlocks();
         this.random = random;
         this.executor = executor;
     }
 
-    public int regularBlocks() {
+    /** Sizes the next segment to follow the given active one. */
+    public void continueAfter(Segment active) {
+        blocks = sizes.after(active);
+    }
+
+    /** Returns the planned size of the next segment. */
+    public int nextBlocks() {
         return blocks;
     }
 
@@ -73,6 +82,9 @@ public final class SegmentPreallocator implements Closeable {
     /** Removes the segment's name durably. Its file may be recycled. */
     public void free(Segment segment, boolean mayReuse) throws IOException {
         spares.free(segment, mayReuse, deleter);
+        if (full() != null) { // the freed space may be all that there is
+            blocks = Math.min(blocks, sizes.clamp(segment.blocks()));
+        }
     }
 
     /** Adopts an unused segment that an earlier process preallocated. */
@@ -87,7 +99,8 @@ public final class SegmentPreallocator implements Closeable {
                     : "segment " + sequence + " must be after segment " + lastTaken;
             // Chosen on the calling thread to keep the order deterministic.
             long generation = generation();
-            String spare = spares.take();
+            Spare spare = takeSpare();
+            int size = blocks;
             nextSequence = sequence;
             nextSpare = spare;
             CompletableFuture<Segment> making = new CompletableFuture<>();
@@ -96,20 +109,28 @@ public final class SegmentPreallocator implements Closeable {
                 executor.execute(
                         () -> {
                             try {
-                                making.complete(
-                                        factory.create(sequence, generation, blocks, spare));
+                                making.complete(create(sequence, generation, size, spare));
                             } catch (Throwable e) {
                                 IoExecutors.fail(making, e);
                             }
                         });
             } catch (RuntimeException | Error e) { // no thread could be started
                 if (spare != null) {
-                    spares.giveBack(spare);
+                    spares.giveBack(spare, deleter);
                     nextSpare = null;
                 }
                 IoExecutors.fail(making, e);
             }
         }
+    }
+
+    /** Recycles a smaller file only if the disk has no space for the log to grow. */
+    private @Nullable Spare takeSpare() {
+        Spare spare = spares.take();
+        if (spare == null && spares.size() > 0 && (full != null || !factory.hasSpaceFor(blocks))) {
+            return spares.takeFallback();
+        }
+        return spare;
     }
 
     /** Returns whether the next segment was requested, whatever the outcome. */
@@ -139,12 +160,14 @@ public final class SegmentPreallocator implements Closeable {
             if (ready.blocks() >= atLeastBlocks) {
                 next = null;
                 lastTaken = sequence;
+                continueAfter(ready);
                 return ready;
             }
         }
         Segment made = create(sequence, atLeastBlocks);
         next = null;
         lastTaken = sequence;
+        continueAfter(made);
         if (ready != null) {
             ready.file().close();
         }
@@ -152,17 +175,24 @@ public final class SegmentPreallocator implements Closeable {
     }
 
     private Segment create(long sequence, int atLeastBlocks) throws IOException {
-        String spare = atLeastBlocks <= blocks ? spares.take() : null;
+        Spare spare = atLeastBlocks <= sizes.regularBlocks() ? spares.take() : null;
         try {
-            return factory.create(sequence, generation(), Math.max(blocks, atLeastBlocks), spare);
+            return create(sequence, generation(), Math.max(blocks, atLeastBlocks), spare);
         } catch (DiskFullException e) {
             full = e;
             largerBlocks = atLeastBlocks > blocks ? atLeastBlocks : 0;
             if (spare != null) {
-                spares.giveBack(spare);
+                spares.giveBack(spare, deleter);
             }
             throw e;
         }
+    }
+
+    private Segment create(long sequence, long generation, int size, @Nullable Spare spare)
+            throws IOException {
+        return spare == null
+                ? factory.create(sequence, generation, size, null)
+                : factory.create(sequence, generation, spare.blocks(), spare.name());
     }
 
     /** Returns the disk-full error that prevents the next segment, or null if none is known. */
@@ -184,7 +214,7 @@ public final class SegmentPreallocator implements Closeable {
             }
         } else if (next.isDone()) {
             if (nextSpare != null && IoExecutors.failureOf(next) instanceof DiskFullException) {
-                spares.giveBack(nextSpare);
+                spares.giveBack(nextSpare, deleter);
             }
             next = null;
             prepare(nextSequence);

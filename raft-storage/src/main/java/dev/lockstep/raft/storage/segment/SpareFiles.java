@@ -18,6 +18,8 @@ import org.slf4j.Logger;
  * <p>A segment is renamed durably before its contents change. A crash therefore leaves either the
  * unchanged segment or a spare file, whose contents are ignored. In its next use the old blocks
  * have another generation and read as blank.
+ *
+ * <p>While segments are still growing, one smaller file is kept as a fallback for a full disk.
  */
 public final class SpareFiles {
     private static final Logger LOG = Loggers.of(SpareFiles.class);
@@ -31,15 +33,19 @@ public final class SpareFiles {
     private static final Pattern NAME = Pattern.compile("wal-[0-9a-f]{16}\\.spare");
 
     private final Disk disk;
-    private final long bytes;
-    private final ArrayDeque<String> names = new ArrayDeque<>();
+    private final SegmentSizes sizes;
+    private final ArrayDeque<Spare> regular = new ArrayDeque<>();
+    private @Nullable Spare fallback;
+
+    /** A file that can be recycled. */
+    record Spare(String name, int blocks) {}
 
     /**
-     * @param blocks the regular segment size; files of other sizes are not kept
+     * @param sizes files outside this range are not kept
      */
-    public SpareFiles(Disk disk, int blocks) {
+    public SpareFiles(Disk disk, SegmentSizes sizes) {
         this.disk = disk;
-        this.bytes = (long) blocks * Blocks.BYTES;
+        this.sizes = sizes;
     }
 
     /** Returns a unique name, from the segment that the file last held. */
@@ -51,9 +57,9 @@ public final class SpareFiles {
     public void recover() throws IOException {
         for (String name : disk.list()) {
             if (NAME.matcher(name).matches()) {
-                boolean keep;
+                long bytes;
                 try {
-                    keep = names.size() < MAX_COUNT && size(name) == bytes;
+                    bytes = size(name);
                 } catch (IOException e) {
                     LOG.warn(
                             "Ignoring spare file {} in {}, which cannot be opened and holds "
@@ -63,8 +69,9 @@ public final class SpareFiles {
                             e);
                     continue;
                 }
-                if (keep) {
-                    names.add(name);
+                int blocks = sizes.clamp(bytes / Blocks.BYTES);
+                if (bytes == (long) blocks * Blocks.BYTES && accepts(blocks)) {
+                    add(new Spare(name, blocks));
                 } else {
                     disk.delete(name);
                 }
@@ -77,7 +84,21 @@ public final class SpareFiles {
     }
 
     int size() {
-        return names.size();
+        return regular.size() + (fallback == null ? 0 : 1);
+    }
+
+    private boolean accepts(int blocks) {
+        return blocks == sizes.regularBlocks()
+                ? regular.size() < MAX_COUNT
+                : blocks == sizes.clamp(blocks) && fallback == null;
+    }
+
+    private void add(Spare spare) {
+        if (spare.blocks() == sizes.regularBlocks()) {
+            regular.add(spare);
+        } else {
+            fallback = spare;
+        }
     }
 
     /**
@@ -86,8 +107,12 @@ public final class SpareFiles {
      * @param mayKeep whether the log's limit allows for another spare file
      */
     void free(Segment segment, boolean mayKeep, BackgroundDeleter deleter) throws IOException {
+        if (fallback != null && fallback.blocks() < segment.blocks()) {
+            deleter.delete(fallback.name());
+            fallback = null;
+        }
         String spare = name(segment.sequence());
-        boolean keep = mayKeep && names.size() < MAX_COUNT && segment.fileBytes() == bytes;
+        boolean keep = mayKeep && accepts(segment.blocks());
         boolean deferred = mayKeep && segment.fileBytes() >= MIN_DEFERRED_BYTES;
         if (keep || deferred) {
             disk.rename(segment.name(), spare);
@@ -96,20 +121,33 @@ public final class SpareFiles {
         }
         disk.syncDirectory();
         if (keep) {
-            names.add(spare);
+            add(new Spare(spare, segment.blocks()));
         } else if (deferred) {
             deleter.delete(spare);
         }
     }
 
-    /** Removes and returns a spare file's name, or null if there is none. */
-    @Nullable String take() {
-        return names.poll();
+    /** Removes and returns a file of the regular size, or null if there is none. */
+    @Nullable Spare take() {
+        return regular.poll();
+    }
+
+    /** Removes and returns the smaller file, or null if there is none. */
+    @Nullable Spare takeFallback() {
+        Spare taken = fallback;
+        fallback = null;
+        return taken;
     }
 
     /** Puts back a file that was taken but not used. */
-    void giveBack(String name) {
-        names.addFirst(name);
+    void giveBack(Spare spare, BackgroundDeleter deleter) {
+        if (spare.blocks() == sizes.regularBlocks()) {
+            regular.addFirst(spare);
+        } else if (fallback == null) {
+            fallback = spare;
+        } else {
+            deleter.delete(spare.name());
+        }
     }
 
     private long size(String name) throws IOException {

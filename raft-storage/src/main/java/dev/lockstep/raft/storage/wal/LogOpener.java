@@ -21,6 +21,7 @@ import dev.lockstep.raft.storage.recovery.Recovery;
 import dev.lockstep.raft.storage.segment.Segment;
 import dev.lockstep.raft.storage.segment.SegmentFactory;
 import dev.lockstep.raft.storage.segment.SegmentPreallocator;
+import dev.lockstep.raft.storage.segment.SegmentSizes;
 import dev.lockstep.raft.storage.segment.SpareFiles;
 import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
@@ -42,7 +43,7 @@ public final class LogOpener {
     private final Disk disk;
     private final RandomGenerator random;
     private final IoExecutors executors;
-    private final int segmentBlocks;
+    private final SegmentSizes sizes;
     private final LogSizeLimit bound;
     private final IndexFile indexFile;
 
@@ -57,11 +58,15 @@ public final class LogOpener {
             RandomGenerator random,
             IoExecutors executors,
             LogSizeLimit bound,
+            int firstSegmentBytes,
             boolean cut) {
         this.disk = disk;
         this.random = random;
         this.executors = executors;
-        this.segmentBlocks = Math.toIntExact(bound.segmentBytes() / Blocks.BYTES);
+        this.sizes =
+                new SegmentSizes(
+                        firstSegmentBytes / Blocks.BYTES,
+                        Math.toIntExact(bound.segmentBytes() / Blocks.BYTES));
         this.bound = bound;
         this.indexFile = new IndexFile(disk);
         this.cut = cut;
@@ -141,14 +146,13 @@ public final class LogOpener {
             IdentityFile.write(disk, identity);
         }
         SegmentFactory factory = new SegmentFactory(disk, identity.incarnation());
-        SpareFiles spares = new SpareFiles(disk, segmentBlocks);
+        SpareFiles spares = new SpareFiles(disk, sizes);
         spares.recover();
         SegmentPreallocator made =
-                new SegmentPreallocator(
-                        factory, spares, segmentBlocks, random, executors.preparing());
+                new SegmentPreallocator(factory, spares, sizes, random, executors.preparing());
         preallocator = made;
         if (recovery == null) {
-            segments.add(made.take(1, segmentBlocks));
+            segments.add(made.take(1, sizes.firstBlocks()));
             recovery = new Recovery(indexFile, disk, node, segments, executors.preparing());
         }
         recovery.makeDurable();
@@ -169,6 +173,7 @@ public final class LogOpener {
         for (Segment segment : recovery.superfluous()) {
             segment.file().close();
         }
+        preallocator.continueAfter(recovery.current());
         Segment prepared = recovery.prepared();
         if (prepared != null) {
             preallocator.offer(prepared);

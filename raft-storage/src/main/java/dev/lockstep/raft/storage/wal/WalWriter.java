@@ -350,13 +350,13 @@ final class WalWriter {
     }
 
     /**
-     * Returns the minimum segment size for a checkpoint and one record. If they exceed a regular
-     * segment, or the checkpoint exceeds half of one, the regular size is added. Otherwise a
-     * smaller preallocated segment is acceptable, since a full disk may have no space for another.
+     * Returns the minimum segment size for a checkpoint and one record. If they exceed the planned
+     * size, or the checkpoint exceeds half of it, the planned size is added. Otherwise a smaller
+     * preallocated segment is acceptable, since a full disk may have no space for another.
      */
     private int blocksFor(long checkpointBytes, int recordBytes) {
         int needed = 1 + blocks(checkpointBytes + recordBytes + DIRECTORY_BYTES);
-        int ordinary = preallocator.regularBlocks();
+        int ordinary = preallocator.nextBlocks();
         boolean fits = needed <= ordinary && blocks(checkpointBytes) <= ordinary / 2;
         return fits ? needed : needed + ordinary;
     }

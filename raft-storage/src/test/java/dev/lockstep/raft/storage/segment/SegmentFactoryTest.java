@@ -24,15 +24,16 @@ import org.junit.jupiter.api.Test;
 /** Segments are made ahead, whole, and without taking room that isn't there. */
 class SegmentFactoryTest {
     private static final int BLOCKS = 40;
+    private static final SegmentSizes SIZES = new SegmentSizes(BLOCKS, BLOCKS);
     private static final int MEGABYTE_BLOCKS = (1 << 20) / Blocks.BYTES;
 
     private final CrashDisk disk = new CrashDisk();
     private final OpenFilesDisk opened = new OpenFilesDisk(disk);
     private final SegmentFactory maker = new SegmentFactory(opened, new UUID(1, 2));
-    private final SpareFiles spares = new SpareFiles(opened, BLOCKS);
+    private final SpareFiles spares = new SpareFiles(opened, SIZES);
     private final Deque<Runnable> work = new ArrayDeque<>();
     private final SegmentPreallocator supply =
-            new SegmentPreallocator(maker, spares, BLOCKS, new Random(1), work::add);
+            new SegmentPreallocator(maker, spares, SIZES, new Random(1), work::add);
 
     /** Tells how much room it has. */
     private record Sized(CrashDisk disk, long usableBytes) implements DelegatingDisk {}
@@ -72,7 +73,7 @@ class SegmentFactoryTest {
         supply.close();
         work();
         assertThat(disk.list()).containsExactly(SpareFiles.name(2));
-        new SpareFiles(disk, BLOCKS).recover();
+        new SpareFiles(disk, SIZES).recover();
         assertThat(disk.list()).isEmpty();
     }
 
@@ -185,7 +186,7 @@ class SegmentFactoryTest {
                 new SegmentPreallocator(
                         maker,
                         spares,
-                        BLOCKS,
+                        SIZES,
                         new Random(1),
                         refused -> {
                             throw new OutOfMemoryError("unable to create native thread");
@@ -244,7 +245,7 @@ class SegmentFactoryTest {
         }
         SegmentFactory tight = new SegmentFactory(new Changing(disk, usable), new UUID(1, 2));
         SegmentPreallocator tightSupply =
-                new SegmentPreallocator(tight, spares, BLOCKS, new Random(1), Runnable::run);
+                new SegmentPreallocator(tight, spares, SIZES, new Random(1), Runnable::run);
         tightSupply.prepare(1);
         assertThatThrownBy(() -> tightSupply.take(1, BLOCKS + 6))
                 .isInstanceOf(DiskFullException.class);
@@ -263,7 +264,7 @@ class SegmentFactoryTest {
     void anOrdinarySegmentIsRetriedWithoutAskingForTheSpaceOfALargerOne() throws IOException {
         SegmentFactory tight = new SegmentFactory(new Sized(disk, 0), new UUID(1, 2));
         SegmentPreallocator tightSupply =
-                new SegmentPreallocator(tight, spares, BLOCKS, new Random(1), Runnable::run);
+                new SegmentPreallocator(tight, spares, SIZES, new Random(1), Runnable::run);
         assertThatThrownBy(() -> tightSupply.take(1, BLOCKS)).isInstanceOf(DiskFullException.class);
         assertThat(tightSupply.full()).isNotNull();
         tightSupply.retryIfFull();

@@ -75,7 +75,8 @@ class AutomaticLimitTest {
 
     private LogStore open(boolean automatic) throws IOException {
         LogSizeLimit bound = new LogSizeLimit(8L * SEGMENT, SEGMENT, automatic);
-        return new LogOpener(disk, new Random(1), IoExecutors.none(Runnable::run), bound, false)
+        return new LogOpener(
+                        disk, new Random(1), IoExecutors.none(Runnable::run), bound, SEGMENT, false)
                 .open(Samples.CLUSTER, Samples.NODE);
     }
 }

@@ -90,7 +90,7 @@ class PipelinedAppendTest {
             store.replica(GROUP);
             store.append(Samples.term(GROUP, 1));
             int[] called = {0};
-            for (int round = 0; round < 60; round++) {
+            for (int round = 0; round < 20; round++) { // all within the first segment
                 if (all.size() <= round) {
                     append(store, all);
                 }
@@ -102,7 +102,7 @@ class PipelinedAppendTest {
                 assertThat(store.read(GROUP, all.size(), 1)).containsExactly(last(all));
             }
             store.sync();
-            assertThat(called[0]).isEqualTo(60);
+            assertThat(called[0]).isEqualTo(20);
         }
         try (LogStore store = FileStorage.in(directory).open(CLUSTER, NODE)) {
             assertThat(Samples.log(store, GROUP)).isEqualTo(all);

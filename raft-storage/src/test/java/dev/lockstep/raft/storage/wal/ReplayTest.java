@@ -24,6 +24,7 @@ import dev.lockstep.raft.storage.recovery.Recovery;
 import dev.lockstep.raft.storage.segment.Segment;
 import dev.lockstep.raft.storage.segment.SegmentFactory;
 import dev.lockstep.raft.storage.segment.SegmentPreallocator;
+import dev.lockstep.raft.storage.segment.SegmentSizes;
 import dev.lockstep.raft.storage.segment.Segments;
 import dev.lockstep.raft.storage.segment.SpareFiles;
 import java.io.IOException;
@@ -110,12 +111,17 @@ class ReplayTest {
                         List.of(Segment.open(disk, 1, identity.incarnation())),
                         Runnable::run);
         SegmentFactory maker = new SegmentFactory(disk, identity.incarnation());
+        SegmentSizes sizes = new SegmentSizes(32, 32);
         WalWriter writer =
                 new WalWriter(
                         recovery,
                         new Segments(recovery.used()),
                         new SegmentPreallocator(
-                                maker, new SpareFiles(disk, 32), 32, new Random(1), Runnable::run),
+                                maker,
+                                new SpareFiles(disk, sizes),
+                                sizes,
+                                new Random(1),
+                                Runnable::run),
                         IoExecutors.none(Runnable::run));
         for (UnaryOperator<RecordEncoder> record : records) {
             writer.write(record.apply(new RecordEncoder()));
