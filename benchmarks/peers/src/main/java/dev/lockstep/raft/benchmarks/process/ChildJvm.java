@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 /** A child JVM that runs a {@link RequestLoop} in a directory of its own. */
 public final class ChildJvm {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final int EXIT_SECONDS = 20;
+    private static final int EXIT_SECONDS = 5;
     private static final Gson GSON = new Gson();
 
     private final Path log;
@@ -74,7 +74,13 @@ public final class ChildJvm {
     /** Waits for the response to a request that should take about {@code expected}. */
     public <T> T receive(Class<T> type, Duration expected)
             throws IOException, InterruptedException {
-        long seconds = expected.multipliedBy(2).plus(PATIENCE).toSeconds();
+        return receiveWithin(type, expected.multipliedBy(2).plus(PATIENCE));
+    }
+
+    /** Waits for a response. Kills the child if none arrives in time. */
+    public <T> T receiveWithin(Class<T> type, Duration limit)
+            throws IOException, InterruptedException {
+        long seconds = limit.toSeconds();
         FutureTask<String> response = new FutureTask<>(this::readResponse);
         new Thread(response, "child-output").start();
         try {
@@ -82,6 +88,7 @@ public final class ChildJvm {
         } catch (ExecutionException e) {
             throw new IOException("a process failed; see " + log, e);
         } catch (TimeoutException e) {
+            kill();
             throw new IOException("no response within " + seconds + " s; see " + log, e);
         }
     }

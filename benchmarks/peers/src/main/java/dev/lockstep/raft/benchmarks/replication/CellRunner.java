@@ -1,103 +1,67 @@
 package dev.lockstep.raft.benchmarks.replication;
 
-import dev.lockstep.raft.benchmarks.process.ChildJvm;
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
-import dev.lockstep.raft.benchmarks.replication.load.Load;
-import dev.lockstep.raft.benchmarks.replication.load.Measurement;
-import dev.lockstep.raft.benchmarks.replication.report.Metric;
 import dev.lockstep.raft.benchmarks.replication.report.Report;
-import dev.lockstep.raft.benchmarks.replication.report.Sample;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
+import java.util.function.Supplier;
 
-/** Measures cells on a warm cluster, and replaces the cluster if a cell fails. */
-record CellRunner(Launcher launcher, Report report, Duration warmUp, Duration length) {
-    private static final int WARM_UP_IN_FLIGHT = 256;
-
-    /** Runs cells that have the same topology. */
-    void run(Product product, int round, List<Cell> cells)
+/** Warms up one cluster per system, then lets the systems take turns in each cell. */
+record CellRunner(Launcher launcher, Report report, Plan plan) {
+    /** Runs all rounds of cells that have the same topology. */
+    void run(List<Product> systems, List<Cell> cells, boolean withFloor)
             throws IOException, InterruptedException {
-        Queue<Cell> pending = new ArrayDeque<>();
-        for (Cell cell : cells) {
-            String reason = product.unsupported().get(cell.suite().requires());
-            if (reason == null) {
-                pending.add(cell);
-            } else {
-                report.add(cell.scenario(), product.toString(), Sample.notRun(round, reason));
-            }
-        }
-        while (!pending.isEmpty()) {
-            try (Cluster cluster = new Cluster()) {
-                runUntilFailure(cluster, product, round, pending);
-            }
-        }
-    }
-
-    private void runUntilFailure(Cluster cluster, Product product, int round, Queue<Cell> pending)
-            throws InterruptedException {
-        boolean started = false;
+        List<WarmCluster> clusters =
+                systems.stream()
+                        .map(
+                                product ->
+                                        new WarmCluster(
+                                                launcher, report, product, cells, plan.warmUp()))
+                        .toList();
         try {
-            ChildJvm leader =
-                    cluster.start(launcher, product, pending.element().suite().topology());
-            Cluster.run(leader, Load.writes(WARM_UP_IN_FLIGHT), warmUp);
-            started = true;
-            boolean readsWarm = false;
-            while (!pending.isEmpty()) {
-                Cell cell = pending.element();
-                if (cell.load().isRead() && !readsWarm) {
-                    Cluster.run(cluster.awaitLeader(), Load.reads(WARM_UP_IN_FLIGHT), warmUp);
-                    readsWarm = true;
-                }
-                report.add(cell.scenario(), product.toString(), measure(cluster, cell, round));
-                pending.remove();
+            for (WarmCluster cluster : clusters) {
+                cluster.prepare();
             }
-        } catch (IOException e) {
-            // A cluster that cannot start fails all its cells.
-            do {
-                report.add(
-                        pending.remove().scenario(), product.toString(), Sample.failed(round, e));
-            } while (!started && !pending.isEmpty());
+            for (int round = 1; round <= plan.rounds; round++) {
+                if (withFloor) {
+                    new Floor(launcher, report, plan.length()).run(round);
+                }
+                runRound(
+                        clusters,
+                        round,
+                        cells.stream().filter(cell -> !cell.load().isLarge()).toList());
+            }
+            // Large commands come last, because they leave some systems compacting for a long time.
+            for (int round = 1; round <= plan.rounds; round++) {
+                runRound(
+                        clusters,
+                        round,
+                        cells.stream().filter(cell -> cell.load().isLarge()).toList());
+            }
+        } finally {
+            for (WarmCluster cluster : clusters) {
+                cluster.close();
+            }
         }
     }
 
-    private Sample measure(Cluster cluster, Cell cell, int round)
+    private void runRound(List<WarmCluster> clusters, int round, List<Cell> cells)
             throws IOException, InterruptedException {
-        ChildJvm leader = cluster.awaitLeader();
-        Cluster.run(leader, cell.load(), length.dividedBy(2));
-        Duration cpuBefore = cluster.cpuTime();
-        Measurement result = Cluster.run(leader, cell.load(), length);
-        Duration cpu = cluster.cpuTime().minus(cpuBefore);
-        if (!Cluster.ask(leader, Worker.Action.IS_LEADER, Boolean.class)) {
-            throw new IOException("the leader changed during the measurement");
+        List<WarmCluster> order = new ArrayList<>(clusters);
+        Collections.rotate(order, 1 - round);
+        for (Cell cell : cells) {
+            for (WarmCluster cluster : order) {
+                Supplier<Duration> othersCpu =
+                        () ->
+                                clusters.stream()
+                                        .filter(other -> !other.equals(cluster))
+                                        .map(WarmCluster::cpuTime)
+                                        .reduce(Duration.ZERO, Duration::plus);
+                cluster.run(cell, round, plan.length(), othersCpu);
+            }
         }
-        cluster.awaitConvergence();
-        if (result.operations() == 0) {
-            throw new IOException("no operation succeeded; see the leader's output.log");
-        }
-        if (result.p50Millis() < 2.0 * cell.suite().topology().delay().toMillis()) {
-            throw new IOException("writes took less than a round trip, so they bypassed the delay");
-        }
-        if (result.overloaded()) {
-            return Sample.overloaded(round);
-        }
-        return Sample.measured(
-                round,
-                Map.of(
-                        Metric.THROUGHPUT,
-                        result.operations() / result.seconds(),
-                        Metric.P50,
-                        result.p50Millis(),
-                        Metric.P99,
-                        result.p99Millis(),
-                        Metric.P999,
-                        result.p999Millis(),
-                        Metric.CPU,
-                        cpu.toNanos() / 1e3 / result.operations(),
-                        Metric.ERRORS,
-                        (double) result.errors()));
     }
 }

@@ -13,19 +13,28 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /** The node processes of one system. Closing it deletes their data and keeps their logs. */
 final class Cluster implements AutoCloseable {
-    private static final int WAIT_SECONDS = 60;
+    private static final int WAIT_SECONDS = 30;
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int POLL_MILLIS = 50;
     private static final int STABLE_POLLS = 5;
+    private static final int QUIET_POLL_MILLIS = 100;
+    private static final int MAX_QUIET_POLLS = 20;
+    private static final int QUIET_CPU_MILLIS = 20;
 
+    private interface Starter {
+        ChildJvm start() throws IOException;
+    }
+
+    private final List<Starter> starters = new ArrayList<>();
     private final List<ChildJvm> nodes = new ArrayList<>();
     private final List<DelayProxy> proxies = new ArrayList<>();
     private final ScratchSpace scratch = new ScratchSpace();
+    private int lastLeader;
 
     /** Starts the nodes and returns the leader. */
     ChildJvm start(Launcher launcher, Product product, Topology topology)
@@ -43,25 +52,38 @@ final class Cluster implements AutoCloseable {
             }
             Path home = directory.resolve("node-" + i);
             scratch.add(home.resolve(NodeConfig.DATA));
-            nodes.add(launcher.start(product, home, config));
+            starters.add(() -> launcher.start(product, home, config));
+            nodes.add(starters.get(i).start());
         }
         for (ChildJvm node : nodes) {
-            node.awaitReady();
+            awaitReady(node);
         }
         return awaitLeader();
+    }
+
+    /** Replaces a node's process with a new one that has the same data and settings. */
+    void restart(ChildJvm node) throws IOException, InterruptedException {
+        int index = nodes.indexOf(node);
+        ChildJvm.stopAll(List.of(node));
+        nodes.set(index, starters.get(index).start());
+        awaitReady(nodes.get(index));
+    }
+
+    private static void awaitReady(ChildJvm node) throws IOException, InterruptedException {
+        node.receiveWithin(String.class, Duration.ofSeconds(WAIT_SECONDS));
     }
 
     static <T> T ask(ChildJvm node, Worker.Action action, Class<T> type)
             throws IOException, InterruptedException {
         node.checkAlive();
         node.send(new Worker.Request(action, null, 0));
-        return node.receive(type, Duration.ZERO);
+        return node.receiveWithin(type, PATIENCE);
     }
 
     static Measurement run(ChildJvm leader, Load load, Duration length)
             throws IOException, InterruptedException {
         leader.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
-        return leader.receive(Measurement.class, length);
+        return leader.receiveWithin(Measurement.class, length.plus(PATIENCE));
     }
 
     /** Returns the deadline for {@link #pause}. */
@@ -72,13 +94,19 @@ final class Cluster implements AutoCloseable {
     /** Sleeps between two polls, or reports the problem if the deadline has passed. */
     static void pause(long deadlineNanos, String problem) throws IOException, InterruptedException {
         if (System.nanoTime() - deadlineNanos > 0) {
-            throw new IOException("after " + WAIT_SECONDS + " s, " + problem);
+            throw new IOException("timed out: " + problem);
         }
         Thread.sleep(POLL_MILLIS);
     }
 
     List<ChildJvm> nodes() {
         return List.copyOf(nodes);
+    }
+
+    /** Returns the leader, without waiting if it has not changed. */
+    ChildJvm leader() throws IOException, InterruptedException {
+        ChildJvm node = nodes.get(lastLeader);
+        return ask(node, Worker.Action.IS_LEADER, Boolean.class) ? node : awaitLeader();
     }
 
     /** Waits until the same node is the only leader in several consecutive polls. */
@@ -93,12 +121,13 @@ final class Cluster implements AutoCloseable {
             stable = same ? stable + 1 : 0;
             previous = leads;
         }
-        return nodes.get(previous.indexOf(true));
+        lastLeader = previous.indexOf(true);
+        return nodes.get(lastLeader);
     }
 
     /** Waits until all nodes have applied the same commands. */
     void awaitConvergence() throws IOException, InterruptedException {
-        long deadlineNanos = deadlineNanos();
+        long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
         List<String> digests = askAll(Worker.Action.DIGEST, String.class);
         while (Set.copyOf(digests).size() > 1) {
             pause(deadlineNanos, "the replicas differ: " + digests);
@@ -107,19 +136,32 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Returns the user and system time of all nodes so far. */
-    Duration cpuTime() throws IOException {
-        Duration total = Duration.ZERO;
+    CpuTime cpuTime() throws IOException {
         for (ChildJvm node : nodes) {
             node.checkAlive();
-            for (ProcessHandle process : node.processes()) {
-                Optional<Duration> time = process.info().totalCpuDuration();
-                if (time.isEmpty()) {
-                    throw new IOException("cannot read the CPU time of process " + process.pid());
-                }
-                total = total.plus(time.get());
+        }
+        return CpuTime.of(processes());
+    }
+
+    List<ProcessHandle> processes() {
+        return nodes.stream().flatMap(node -> node.processes().stream()).toList();
+    }
+
+    /** Tells the nodes that no load follows, and waits briefly for their background work to end. */
+    void rest() throws IOException, InterruptedException {
+        askAll(Worker.Action.REST, Boolean.class);
+        List<ProcessHandle> processes = processes();
+        for (int poll = 0; poll < MAX_QUIET_POLLS; poll++) {
+            Duration before = CpuTime.ofLiving(processes);
+            Thread.sleep(QUIET_POLL_MILLIS);
+            if (CpuTime.ofLiving(processes).minus(before).toMillis() <= QUIET_CPU_MILLIS) {
+                return;
             }
         }
-        return total;
+    }
+
+    void wake() throws IOException, InterruptedException {
+        askAll(Worker.Action.WAKE, Boolean.class);
     }
 
     private <T> List<T> askAll(Worker.Action action, Class<T> type)

@@ -31,7 +31,7 @@ final class Environment {
     static String etcdVersion() throws IOException {
         Process etcd = new ProcessBuilder("etcd", "--version").redirectErrorStream(true).start();
         try (BufferedReader output = etcd.inputReader(StandardCharsets.UTF_8)) {
-            return output.lines().findFirst().orElse("unknown");
+            return output.lines().findFirst().orElse("unknown").replace("etcd Version: ", "");
         }
     }
 

@@ -38,7 +38,8 @@ record Launcher(Path run, Path classPaths, List<String> flags) {
         }
         Path libraries = classPaths.resolve(product.toString());
         if (!Files.exists(libraries)) {
-            throw new IOException(libraries + " is missing; benchmarks/run creates it");
+            throw new IOException(
+                    "the class path of " + product + " is missing; benchmarks/run creates it");
         }
         return String.join(
                 File.pathSeparator,

@@ -47,11 +47,11 @@ final class Plan {
     @Option(names = "--kills", description = "Failovers per system and round.")
     int kills = 1;
 
-    @Option(names = "--warm-up", description = "Seconds of warm-up per cluster.")
-    double warmUpSeconds = 30;
+    @Option(names = "--warm-up", description = "Longest warm-up per cluster, in seconds.")
+    double warmUpSeconds = 100;
 
     @Option(names = "--seconds", description = "Seconds of measurement per cell.")
-    double seconds = 6;
+    double seconds = 3;
 
     /** Returns the reason why the options are invalid, if they are. */
     Optional<String> problem() {

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -23,18 +22,23 @@ import picocli.CommandLine.Parameters;
 /** Compares Lockstep with other Raft implementations, in interleaved rounds. */
 @CommandLine.Command(name = "benchmarks/run peers", sortOptions = false, showDefaultValues = true)
 public final class ReplicationBenchmark implements Callable<Integer> {
-    /** Aeron needs the module options. */
+    /** Aeron needs the module options. {@link CpuTime} needs compiler threads that never exit. */
     private static final List<String> JVM_FLAGS =
             List.of(
                     "-Xms512m",
                     "-Xmx512m",
                     "-XX:+UseG1GC",
+                    "-XX:+AlwaysPreTouch",
+                    "-XX:-UseDynamicNumberOfCompilerThreads",
                     "-XX:+ExitOnOutOfMemoryError",
                     "-Djava.net.preferIPv4Stack=true",
                     "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
                     "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
                     "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
                     "--add-opens=java.base/java.util.zip=ALL-UNNAMED");
+
+    /** Limits the memory of the clusters that run side by side. */
+    private static final int MAX_NODES = 18;
 
     @Parameters(paramLabel = "DIRECTORY", description = "Receives a new subdirectory for each run.")
     private Path directory = Path.of("");
@@ -50,13 +54,10 @@ public final class ReplicationBenchmark implements Callable<Integer> {
     @Option(names = "--help", usageHelp = true, description = "Prints this help.")
     boolean help;
 
-    private final String commandLine;
+    private final List<String> arguments;
 
     private ReplicationBenchmark(String[] arguments) {
-        commandLine =
-                Arrays.stream(arguments)
-                        .filter(argument -> !argument.startsWith("--class-paths="))
-                        .collect(Collectors.joining(" ", "benchmarks/run peers ", ""));
+        this.arguments = List.of(arguments);
     }
 
     /** Runs the benchmark. Exits with 1 if a measurement failed, or 2 if an argument is invalid. */
@@ -84,16 +85,25 @@ public final class ReplicationBenchmark implements Callable<Integer> {
         List<String> flags = Stream.concat(JVM_FLAGS.stream(), extraFlags.stream()).toList();
         Launcher launcher = new Launcher(run, classPaths, flags);
         Map<String, String> environment = Environment.describe(launcher);
-        environment.put("command", commandLine);
-        List<Product> order = installedSystems(environment);
+        environment.put("command", commandLine());
+        List<Product> systems = installedSystems(environment);
         Report report = new Report(run, environment, System.err::println);
         System.err.println("Results and logs: " + run);
+        runCells(systems, launcher, report);
         for (int round = 1; round <= plan.rounds; round++) {
-            runRound(round, order, launcher, report);
-            Collections.rotate(order, -1);
+            runFailovers(round, systems, launcher, report);
+            Collections.rotate(systems, -1);
         }
         System.out.print(report.markdown());
         return report.hasFailures() ? 1 : 0;
+    }
+
+    /** Returns the command without the paths of this machine. */
+    private String commandLine() {
+        return arguments.stream()
+                .filter(argument -> !argument.startsWith("--class-paths="))
+                .map(argument -> Path.of(argument).equals(directory) ? "DIRECTORY" : argument)
+                .collect(Collectors.joining(" ", "benchmarks/run peers ", ""));
     }
 
     private List<Product> installedSystems(Map<String, String> environment) {
@@ -110,19 +120,27 @@ public final class ReplicationBenchmark implements Callable<Integer> {
         return systems;
     }
 
-    private void runRound(int round, List<Product> order, Launcher launcher, Report report)
+    private void runCells(List<Product> systems, Launcher launcher, Report report)
             throws IOException, InterruptedException {
-        if (plan.suites.contains(Suite.FLOOR)) {
-            new Floor(launcher, report, plan.length()).run(round);
-        }
-        CellRunner runner = new CellRunner(launcher, report, plan.warmUp(), plan.length());
+        CellRunner runner = new CellRunner(launcher, report, plan);
+        boolean floorPending = plan.suites.contains(Suite.FLOOR);
         for (List<Cell> cells : plan.cellGroups()) {
-            for (Product product : order) {
-                runner.run(product, round, cells);
+            int together = MAX_NODES / cells.get(0).suite().topology().nodes();
+            for (int first = 0; first < systems.size(); first += together) {
+                runner.run(
+                        systems.stream().skip(first).limit(together).toList(), cells, floorPending);
+                floorPending = false;
             }
         }
+        for (int round = 1; floorPending && round <= plan.rounds; round++) {
+            new Floor(launcher, report, plan.length()).run(round);
+        }
+    }
+
+    private void runFailovers(int round, List<Product> order, Launcher launcher, Report report)
+            throws InterruptedException {
         if (plan.suites.contains(Suite.FAILOVER)) {
-            Failover failover = new Failover(launcher, report, plan.length().dividedBy(2));
+            Failover failover = new Failover(launcher, report, plan.length());
             for (int kill = 0; kill < plan.kills; kill++) {
                 for (Product product : order) {
                     failover.run(product, round);

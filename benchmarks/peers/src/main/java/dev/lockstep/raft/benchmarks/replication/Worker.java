@@ -28,7 +28,9 @@ public final class Worker {
         RUN,
         IS_LEADER,
         DIGEST,
-        /** Writes as soon as this node leads, until a write commits. */
+        REST,
+        WAKE,
+        /** Writes as soon as this node leads, until a write commits. Repeating it has no effect. */
         START_PROBE,
         /** Returns the wall-clock time of the probe's first commit, or 0. */
         PROBE_RESULT
@@ -56,6 +58,10 @@ public final class Worker {
             case RUN -> run(Objects.requireNonNull(request.load()), request.millis());
             case IS_LEADER -> adapter.isLeader();
             case DIGEST -> adapter.digest();
+            case REST, WAKE -> {
+                adapter.setResting(request.action() == Action.REST);
+                yield true;
+            }
             case START_PROBE -> {
                 new Thread(probe, "failover-probe").start();
                 yield true;

@@ -15,10 +15,13 @@ public interface Adapter {
      */
     CompletableFuture<?> write(byte[] command) throws Exception;
 
-    /** Reads linearizably, without a lease. Requires {@link Feature#READS}. */
+    /** Uses the system's linearizable read, without a lease. Requires {@link Feature#READS}. */
     default CompletableFuture<?> read() throws Exception {
         throw new UnsupportedOperationException("this adapter has no linearizable reads");
     }
+
+    /** Tells a node that polls for work whether it should leave the CPU to another system. */
+    default void setResting(boolean resting) {}
 
     /** Returns a value that is equal on nodes that have applied the same commands. */
     String digest() throws Exception;

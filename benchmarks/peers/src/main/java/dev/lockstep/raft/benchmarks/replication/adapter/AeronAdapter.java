@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.agrona.concurrent.BackoffIdleStrategy;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.NoOpLock;
 
@@ -28,12 +27,17 @@ final class AeronAdapter implements Adapter {
     /** Syncs data without metadata, like fdatasync. */
     private static final int SYNC_LEVEL = 1;
 
+    // The default MTU and window limit the bandwidth of the log.
+    private static final int MTU_BYTES = 8_192;
+    private static final int WINDOW_BYTES = 2 << 20;
+
     private static final int ARCHIVE_PORT_OFFSET = 4;
     private static final String LOCAL_CONTROL = "aeron:ipc?term-length=64k";
     private static final String UDP = "aeron:udp?endpoint=" + NodeConfig.LOOPBACK + ":";
 
     private final Counter counter = new Counter();
     private final AeronClient client;
+    private volatile boolean resting;
 
     AeronAdapter(NodeConfig config) throws IOException {
         String media = Path.of(config.sharedMemory(), NodeConfig.name(config.index())).toString();
@@ -45,20 +49,25 @@ final class AeronAdapter implements Adapter {
                         .aeronDirectoryName(media)
                         .archiveContext(archiveClient(media))
                         .clusterDir(config.directory("cluster").toFile())
-                        .idleStrategySupplier(AeronAdapter::idleStrategy)
+                        .idleStrategySupplier(this::idleStrategy)
                         .clusteredService(service));
         client = new AeronClient(media, service::isLeader, idleStrategy());
         new Thread(client, "cluster-client").start();
     }
 
-    /** Parks for up to 1 ms. Spinning would starve the other nodes on a small machine. */
-    private static IdleStrategy idleStrategy() {
-        return new BackoffIdleStrategy(1, 1, 1_000, 1_000_000);
+    private IdleStrategy idleStrategy() {
+        return new AeronIdling(() -> resting);
     }
 
-    private static MediaDriver.Context driver(String media) {
+    private MediaDriver.Context driver(String media) {
         return new MediaDriver.Context()
                 .aeronDirectoryName(media)
+                .dirDeleteOnStart(true)
+                .mtuLength(MTU_BYTES)
+                .ipcMtuLength(MTU_BYTES)
+                .socketSndbufLength(WINDOW_BYTES)
+                .socketRcvbufLength(WINDOW_BYTES)
+                .initialWindowLength(WINDOW_BYTES)
                 .threadingMode(ThreadingMode.SHARED)
                 .sharedIdleStrategy(idleStrategy())
                 .senderPortManager(new LoopbackBinding())
@@ -66,7 +75,7 @@ final class AeronAdapter implements Adapter {
                 .termBufferSparseFile(true);
     }
 
-    private static Archive.Context archive(NodeConfig config, String media) throws IOException {
+    private Archive.Context archive(NodeConfig config, String media) throws IOException {
         int port = config.listenPort() + ARCHIVE_PORT_OFFSET;
         return new Archive.Context()
                 .aeronDirectoryName(media)
@@ -77,7 +86,7 @@ final class AeronAdapter implements Adapter {
                 .archiveClientContext(new AeronArchive.Context().controlResponseChannel(UDP + 0))
                 .recordingEventsEnabled(false)
                 .threadingMode(ArchiveThreadingMode.SHARED)
-                .idleStrategySupplier(AeronAdapter::idleStrategy)
+                .idleStrategySupplier(this::idleStrategy)
                 .fileSyncLevel(SYNC_LEVEL)
                 .catalogFileSyncLevel(SYNC_LEVEL);
     }
@@ -90,8 +99,7 @@ final class AeronAdapter implements Adapter {
                 .aeronDirectoryName(media);
     }
 
-    private static ConsensusModule.Context consensus(NodeConfig config, String media)
-            throws IOException {
+    private ConsensusModule.Context consensus(NodeConfig config, String media) throws IOException {
         long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(NodeConfig.ELECTION_TIMEOUT_MILLIS);
         List<String> members = config.mapNodes(i -> member(i, config.advertisedPort(i)));
         return new ConsensusModule.Context()
@@ -105,7 +113,7 @@ final class AeronAdapter implements Adapter {
                 .replicationChannel(UDP + 0)
                 .archiveContext(archiveClient(media))
                 .fileSyncLevel(SYNC_LEVEL)
-                .idleStrategySupplier(AeronAdapter::idleStrategy)
+                .idleStrategySupplier(this::idleStrategy)
                 .leaderHeartbeatTimeoutNs(timeoutNanos)
                 .leaderHeartbeatIntervalNs(timeoutNanos / 10)
                 .electionTimeoutNs(timeoutNanos);
@@ -126,6 +134,11 @@ final class AeronAdapter implements Adapter {
     @Override
     public CompletableFuture<?> write(byte[] command) {
         return client.submit(command);
+    }
+
+    @Override
+    public void setResting(boolean resting) {
+        this.resting = resting;
     }
 
     @Override

@@ -58,6 +58,7 @@ final class AeronClient implements Runnable {
             }
             failPending();
             LockSupport.parkNanos(5_000_000);
+            idle.idle();
         }
     }
 

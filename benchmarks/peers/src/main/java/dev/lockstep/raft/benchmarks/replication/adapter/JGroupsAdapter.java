@@ -78,6 +78,7 @@ final class JGroupsAdapter implements Adapter {
         tcp.setBindAddress(InetAddress.getLoopbackAddress());
         tcp.setBindPort(config.listenPort());
         tcp.setPortRange(0);
+        tcp.tcpNodelay(true); // Nagle's algorithm stalls some writes for 40 ms
         tcp.disableDiagnostics(); // they use multicast
         String keyStore = config.keyStore();
         if (keyStore != null) {
@@ -111,8 +112,12 @@ final class JGroupsAdapter implements Adapter {
     }
 
     @Override
-    public CompletableFuture<?> read() throws Exception {
-        return handle.getAsync(new byte[QUERY_BYTES], 0, QUERY_BYTES);
+    public CompletableFuture<?> read() {
+        try {
+            return handle.getAsync(new byte[QUERY_BYTES], 0, QUERY_BYTES);
+        } catch (Exception e) {
+            return CompletableFuture.failedFuture(e);
+        }
     }
 
     @Override

@@ -30,6 +30,9 @@ final class JRaftAdapter implements Adapter {
     JRaftAdapter(NodeConfig config) throws IOException {
         // Bolt logs to the home directory by default.
         System.setProperty("logging.path", Path.of("logs").toAbsolutePath().toString());
+        // Bolt fails requests above the high water mark, which large commands exceed by default.
+        System.setProperty("bolt.channel_write_buf_low_water_mark", Integer.toString(8 << 20));
+        System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(16 << 20));
         List<PeerId> peers =
                 config.mapNodes(i -> new PeerId(NodeConfig.LOOPBACK, config.advertisedPort(i)));
         NodeOptions options = new NodeOptions();

@@ -5,12 +5,22 @@ import java.util.Map;
 
 /** The systems that are compared. */
 public enum Product {
-    LOCKSTEP,
-    JRAFT,
-    RATIS,
-    JGROUPS,
-    AERON,
-    ETCD;
+    LOCKSTEP("Lockstep"),
+    JRAFT("SOFAJRaft"),
+    RATIS("Ratis"),
+    JGROUPS("jgroups-raft"),
+    AERON("Aeron Cluster"),
+    ETCD("etcd");
+
+    private final String displayName;
+
+    Product(String displayName) {
+        this.displayName = displayName;
+    }
+
+    public String displayName() {
+        return displayName;
+    }
 
     /** Starts a node in this process. */
     public Adapter start(NodeConfig config) throws Exception {
@@ -37,6 +47,11 @@ public enum Product {
                             Feature.TLS, "Aeron uses UDP, without TLS",
                             Feature.DELAY, "Aeron uses UDP, and the delay proxy forwards TCP");
         };
+    }
+
+    /** Returns whether a read waits for a quorum's responses to messages sent after it began. */
+    public boolean confirmsEveryRead() {
+        return this != RATIS && this != JGROUPS;
     }
 
     /** Ratis blocks the submitting thread, so one thread cannot keep many writes in flight. */

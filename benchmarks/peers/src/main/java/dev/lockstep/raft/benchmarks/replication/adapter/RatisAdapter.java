@@ -1,6 +1,7 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -17,7 +18,7 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
-import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.server.storage.RaftStorage.StartupOption;
 import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
@@ -33,13 +34,15 @@ final class RatisAdapter implements Adapter {
     private final RaftServer server;
 
     RatisAdapter(NodeConfig config) throws IOException {
+        boolean restarted =
+                Files.exists(config.directory("log").resolve(GROUP.getUuid().toString()));
         List<RaftPeer> peers = config.mapNodes(i -> peer(config, i));
         server =
                 RaftServer.newBuilder()
                         .setServerId(peers.get(config.index()).getId())
                         .setGroup(RaftGroup.valueOf(GROUP, peers))
                         .setProperties(properties(config))
-                        .setOption(RaftStorage.StartupOption.FORMAT)
+                        .setOption(restarted ? StartupOption.RECOVER : StartupOption.FORMAT)
                         .setStateMachine(new CounterMachine())
                         .build();
         server.start();
@@ -63,6 +66,11 @@ final class RatisAdapter implements Adapter {
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, timeout.multiply(2));
         RaftServerConfigKeys.Read.setOption(
                 properties, RaftServerConfigKeys.Read.Option.LINEARIZABLE);
+        // By default, Ratis also logs and syncs the commit index, and pauses between appends.
+        RaftServerConfigKeys.Log.setLogMetadataEnabled(properties, false);
+        RaftServerConfigKeys.Log.Appender.setWaitTimeMin(properties, TimeDuration.ZERO);
+        // The default cache would take much of the heap.
+        RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         return properties;
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.benchmarks.replication.load;
 
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -15,6 +16,7 @@ public record Load(int inFlight, int bytes, int perSecond) {
     public static final int DEFAULT_BYTES = 256;
 
     static final int MAX_BYTES = 256 * 1_024;
+    private static final int LARGE_BYTES = 4_096;
     private static final int OPEN_LOOP_IN_FLIGHT = 2_048;
     private static final Pattern CELL = Pattern.compile("([1-9]\\d{0,5})x(\\d{1,9})");
 
@@ -45,8 +47,16 @@ public record Load(int inFlight, int bytes, int perSecond) {
         return bytes == 0;
     }
 
+    public boolean isLarge() {
+        return bytes > LARGE_BYTES;
+    }
+
     public String label() {
-        String intensity = perSecond > 0 ? perSecond + " per second" : inFlight + " in flight";
-        return isRead() ? intensity : intensity + ", " + bytes + " B";
+        String intensity =
+                perSecond > 0
+                        ? String.format(Locale.ROOT, "%,d per second", perSecond)
+                        : inFlight + " in flight";
+        String size = bytes % 1_024 == 0 ? bytes / 1_024 + " KiB" : bytes + " B";
+        return isRead() ? intensity : intensity + ", " + size;
     }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * counts against every operation that it delays, which avoids coordinated omission.
  */
 public final class LoadGenerator {
-    private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
     private static final int STALL_SECONDS = 30;
 
     /** Starts one operation. */

@@ -4,22 +4,35 @@ import java.util.Locale;
 
 /** A measured quantity. Lower is better, except for throughput. */
 public enum Metric {
-    THROUGHPUT("ops/s"),
-    P50("p50 ms"),
-    P99("p99 ms"),
-    P999("p99.9 ms"),
-    CPU("CPU us/op"),
-    DOWNTIME("downtime ms"),
-    ERRORS("errors");
+    THROUGHPUT("ops/s", "Operations per second"),
+    P50("p50 ms", "p50 latency in ms"),
+    P99("p99 ms", "p99 latency in ms"),
+    P999("p99.9 ms", "p99.9 latency in ms"),
+    CPU("CPU us/op", "CPU per operation in µs, all nodes"),
+    JIT("JIT %", "Percent of the CPU time in JIT compiler threads"),
+    OTHERS("others %", "Percent of the machine used by the resting clusters"),
+    DOWNTIME("downtime ms", "Downtime in ms"),
+    ERRORS("errors", "Failed operations");
 
     private final String heading;
+    private final String title;
 
-    Metric(String heading) {
+    Metric(String heading, String title) {
         this.heading = heading;
+        this.title = title;
+    }
+
+    String title() {
+        return title;
+    }
+
+    /** Returns whether this metric describes the quality of a sample, so has no ratio or chart. */
+    boolean isDiagnostic() {
+        return this == JIT || this == OTHERS || this == ERRORS;
     }
 
     String format(double value) {
-        if (this == ERRORS || value >= 100) {
+        if (isDiagnostic() || value >= 100) {
             return String.format(Locale.ROOT, "%,.0f", value);
         }
         return String.format(Locale.ROOT, "%.3g", value);

@@ -8,6 +8,19 @@ import java.util.stream.Stream;
 
 /** The samples of one system in one scenario. */
 record Series(String system, List<Sample> samples) {
+    static String displayName(String system) {
+        return Stream.of(Product.values())
+                .filter(product -> product.toString().equals(system))
+                .map(Product::displayName)
+                .findFirst()
+                .orElse(system);
+    }
+
+    boolean isComparable() {
+        return samples.stream()
+                .noneMatch(sample -> sample.outcome() == Sample.Outcome.NOT_COMPARABLE);
+    }
+
     boolean isLockstep() {
         return system.equals(Product.LOCKSTEP.toString());
     }
@@ -32,16 +45,27 @@ record Series(String system, List<Sample> samples) {
         return min.equals(max) ? median : median + " (" + min + " to " + max + ")";
     }
 
-    /** Explains the samples that have no values. */
-    String notes() {
-        List<String> notes =
-                samples.stream().map(Sample::note).filter(note -> !note.isEmpty()).toList();
-        String text = notes.stream().distinct().collect(Collectors.joining("; "));
-        boolean partial = !notes.isEmpty() && notes.size() < samples.size();
-        return partial ? notes.size() + " of " + samples.size() + " missing, " + text : text;
+    /** Formats the median, with a dagger if there are notes. */
+    String brief(Metric metric) {
+        OptionalDouble median = median(metric);
+        return (median.isPresent() ? metric.format(median.orElseThrow()) : "")
+                + (notes().isEmpty() ? "" : "†");
     }
 
-    private double[] sorted(Metric metric) {
+    /** Explains the samples that have no values or have caveats. */
+    String notes() {
+        String text =
+                samples.stream()
+                        .map(Sample::note)
+                        .filter(note -> !note.isEmpty())
+                        .distinct()
+                        .collect(Collectors.joining("; "));
+        long missing = samples.stream().filter(sample -> sample.values().isEmpty()).count();
+        boolean partial = missing > 0 && missing < samples.size();
+        return partial ? missing + " of " + samples.size() + " missing, " + text : text;
+    }
+
+    double[] sorted(Metric metric) {
         return samples.stream()
                 .flatMap(sample -> Stream.ofNullable(sample.values().get(metric)))
                 .mapToDouble(Double::doubleValue)

@@ -2,6 +2,7 @@ package dev.lockstep.raft.benchmarks.replication.report;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 import java.util.stream.DoubleStream;
@@ -11,6 +12,14 @@ import java.util.stream.Stream;
 record Table(Scenario scenario, List<Series> rows) {
     boolean has(Metric metric) {
         return rows.stream().anyMatch(row -> row.median(metric).isPresent());
+    }
+
+    Optional<Series> row(String system) {
+        return rows.stream().filter(row -> row.system().equals(system)).findFirst();
+    }
+
+    Optional<Series> lockstep() {
+        return rows.stream().filter(Series::isLockstep).findFirst();
     }
 
     String markdown() {
@@ -27,11 +36,12 @@ record Table(Scenario scenario, List<Series> rows) {
         return text.toString();
     }
 
-    private String ratio(Metric metric) {
+    /** Formats the ratio of Lockstep's median to the best peer's, or nothing if one is missing. */
+    String ratio(Metric metric) {
         OptionalDouble own = medians(metric, true).findFirst();
         DoubleStream peers = medians(metric, false);
         OptionalDouble best = metric == Metric.THROUGHPUT ? peers.max() : peers.min();
-        if (metric == Metric.ERRORS || own.isEmpty() || best.orElse(0) == 0) {
+        if (metric.isDiagnostic() || own.isEmpty() || best.orElse(0) == 0) {
             return "";
         }
         return String.format(Locale.ROOT, "%.2f", own.orElseThrow() / best.orElseThrow());
@@ -39,12 +49,15 @@ record Table(Scenario scenario, List<Series> rows) {
 
     private DoubleStream medians(Metric metric, boolean lockstep) {
         return rows.stream()
-                .filter(row -> row.isLockstep() == lockstep)
+                .filter(row -> row.isLockstep() == lockstep && row.isComparable())
                 .flatMapToDouble(row -> row.median(metric).stream());
     }
 
     private static String line(String first, Stream<String> cells, String last) {
-        return cells.map(cell -> cell + " | ")
-                .collect(Collectors.joining("", "| " + first + " | ", last + " |\n"));
+        return line(first, Stream.concat(cells, Stream.of(last)));
+    }
+
+    static String line(String first, Stream<String> cells) {
+        return cells.collect(Collectors.joining(" | ", "| " + first + " | ", " |\n"));
     }
 }

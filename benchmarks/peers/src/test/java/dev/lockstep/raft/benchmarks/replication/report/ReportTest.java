@@ -17,7 +17,7 @@ class ReportTest {
     @TempDir Path directory;
 
     @Test
-    void comparesMediansWithTheBestPeerOfEachMetricAndWithTheFloor() {
+    void comparesMediansWithTheBestPeerOfEachMetricAndWithTheFloor() throws IOException {
         Report report = new Report(directory, Map.of(), line -> {});
         report.add(Scenario.FLOOR, Report.FLOOR_TOTAL, sample(1, 0.5));
         report.add(WRITE, "lockstep", sample(900, 1));
@@ -26,10 +26,13 @@ class ReportTest {
         report.add(WRITE, "jraft", sample(300, 8));
         report.add(WRITE, "ratis", sample(200, 4));
 
-        assertThat(report.markdown())
+        assertThat(Files.readString(directory.resolve("details.md")))
                 .contains("| lockstep | 600 (100 to 900) | 1.00 |")
-                .contains("| lockstep / best peer | 2.00 | 0.25 |")
-                .contains("p50 / floor: lockstep 2.00, jraft 16.00, ratis 8.00");
+                .contains("| lockstep / best peer | 2.00 | 0.25 |");
+        assertThat(report.markdown())
+                .contains("| writes: 1 in flight, 256 B | 600 (2.00×) | 1.00 (0.25×) |")
+                .contains("| writes: 1 in flight, 256 B | 600 | 300 | 200 |")
+                .contains("/ floor: Lockstep 2.00, SOFAJRaft 16.00, Ratis 8.00");
         assertThat(report.hasFailures()).isFalse();
     }
 
@@ -44,15 +47,34 @@ class ReportTest {
                 DocumentBuilderFactory.newDefaultInstance()
                         .newDocumentBuilder()
                         .parse(directory.resolve("writes-throughput.svg").toFile());
+        assertThat(svg.getDocumentElement().getTextContent()).contains("900 (1 of 2)", "not run");
         for (String text :
                 List.of(
-                        svg.getDocumentElement().getTextContent(),
                         Files.readString(directory.resolve("results.md")),
                         Files.readString(directory.resolve("results.json")))) {
             assertThat(text).contains("ops/s", "900", "failed: a < b & c", "not run: uses UDP");
         }
-        assertThat(report.markdown()).contains("1 of 2 missing").doesNotContain("best peer");
+        assertThat(report.markdown()).contains("1 of 2 missing").doesNotContain("×");
         assertThat(report.hasFailures()).isTrue();
+    }
+
+    @Test
+    void aPeerThatDoesLessWorkIsLabelledAndLeftOutOfTheRatio() {
+        Report report = new Report(directory, Map.of(), line -> {});
+        report.add(WRITE, "lockstep", sample(600, 1));
+        report.add(WRITE, "jraft", sample(300, 1));
+        report.add(WRITE, "ratis", sample(9_000, 1).notComparable("no quorum"));
+
+        assertThat(report.markdown())
+                .contains("600 (2.00×)", "9,000†", "Ratis, writes: not in the ratios: no quorum");
+    }
+
+    @Test
+    void failuresNameLogsRelativeToTheRun() {
+        Report report = new Report(directory, Map.of(), line -> {});
+        report.add(WRITE, "ratis", Sample.failed(1, "see " + directory.resolve("output.log")));
+
+        assertThat(report.markdown()).contains("failed: see output.log");
     }
 
     private static Sample sample(double throughput, double p50) {

@@ -1,0 +1,61 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.process.ChildJvm;
+import dev.lockstep.raft.benchmarks.replication.load.Measurement;
+import dev.lockstep.raft.benchmarks.replication.report.Metric;
+import dev.lockstep.raft.benchmarks.replication.report.Sample;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * One measurement of a cell.
+ *
+ * @param othersCpu the CPU time of the resting clusters so far
+ */
+record Trial(Cluster cluster, Cell cell, int round, Duration length, Supplier<Duration> othersCpu) {
+    /** Measures after an unmeasured ramp. Throws only if the cluster is no longer usable. */
+    Sample run() throws IOException, InterruptedException {
+        Cluster.run(cluster.leader(), cell.load(), length.dividedBy(5));
+        ChildJvm leader = cluster.leader();
+        Duration othersBefore = othersCpu.get();
+        CpuTime before = cluster.cpuTime();
+        Measurement result = Cluster.run(leader, cell.load(), length);
+        CpuTime cpu = cluster.cpuTime().minus(before);
+        Duration others = othersCpu.get().minus(othersBefore);
+        if (!cluster.leader().equals(leader)) {
+            return Sample.failed(round, "the leader changed during the measurement");
+        }
+        cluster.awaitConvergence();
+        if (result.operations() == 0) {
+            throw new IOException("no operation succeeded; see the leader's output.log");
+        }
+        if (result.p50Millis() < 2.0 * cell.suite().topology().delay().toMillis()) {
+            return Sample.failed(
+                    round, "writes took less than a round trip, so they bypassed the delay");
+        }
+        if (result.overloaded()) {
+            return Sample.overloaded(round);
+        }
+        Sample sample = Sample.measured(round, values(result, cpu, others));
+        return result.errors() == 0 ? sample : sample.withCaveat("some operations failed");
+    }
+
+    private static Map<Metric, Double> values(Measurement result, CpuTime cpu, Duration others) {
+        Map<Metric, Double> values = new EnumMap<>(Metric.class);
+        values.put(Metric.THROUGHPUT, result.operations() / result.seconds());
+        values.put(Metric.P50, result.p50Millis());
+        values.put(Metric.P99, result.p99Millis());
+        values.put(Metric.P999, result.p999Millis());
+        values.put(Metric.CPU, cpu.total().toNanos() / 1e3 / result.operations());
+        values.put(Metric.ERRORS, (double) result.errors());
+        double coreSeconds = result.seconds() * Runtime.getRuntime().availableProcessors();
+        values.put(Metric.OTHERS, 100 * Math.max(0, others.toNanos() / 1e9) / coreSeconds);
+        if (CpuTime.PER_THREAD) {
+            values.put(Metric.JIT, cpu.compilingPercent());
+        }
+        return values;
+    }
+}

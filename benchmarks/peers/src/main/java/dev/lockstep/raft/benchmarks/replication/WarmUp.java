@@ -1,0 +1,52 @@
+package dev.lockstep.raft.benchmarks.replication;
+
+import dev.lockstep.raft.benchmarks.replication.load.Load;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Alternates between the loads that will be measured until the JIT compilers are nearly idle. Code
+ * compiled for one load alone would be discarded when the next load takes another branch.
+ */
+record WarmUp(List<Load> loads, Duration limit) {
+    private static final Duration SLICE = Duration.ofMillis(800);
+    private static final Duration WINDOW = Duration.ofSeconds(6);
+    private static final double IDLE_PERCENT = 6;
+    private static final int HEAVY_BYTES_IN_FLIGHT = 32 * 1_024;
+
+    static WarmUp of(Collection<Cell> cells, Duration limit) {
+        Stream<Load> closedLoops =
+                cells.stream().map(Cell::load).filter(load -> load.perSecond() == 0);
+        return new WarmUp(Stream.concat(Stream.of(Load.writes(16)), closedLoops).toList(), limit);
+    }
+
+    /** Favors light loads, which run the per-batch code most often and add little to the logs. */
+    private static Duration slice(Load load) {
+        if (load.isLarge()) {
+            return SLICE.dividedBy(20);
+        }
+        boolean heavy = (long) load.inFlight() * load.bytes() > HEAVY_BYTES_IN_FLIGHT;
+        return heavy || load.isRead() ? SLICE.dividedBy(4) : SLICE;
+    }
+
+    void run(Cluster cluster) throws IOException, InterruptedException {
+        long startNanos = System.nanoTime();
+        long windowNanos = startNanos;
+        CpuTime before = cluster.cpuTime();
+        for (int i = 0; System.nanoTime() - startNanos < limit.toNanos(); i++) {
+            Load load = loads.get(i % loads.size());
+            Cluster.run(cluster.leader(), load, slice(load));
+            if (CpuTime.PER_THREAD && System.nanoTime() - windowNanos > WINDOW.toNanos()) {
+                CpuTime now = cluster.cpuTime();
+                if (now.minus(before).compilingPercent() < IDLE_PERCENT) {
+                    return;
+                }
+                before = now;
+                windowNanos = System.nanoTime();
+            }
+        }
+    }
+}
