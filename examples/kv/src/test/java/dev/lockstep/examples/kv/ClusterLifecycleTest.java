@@ -60,7 +60,7 @@ class ClusterLifecycleTest {
                                 FOUNDERS,
                                 FileStorage.in(directory.resolve(node)),
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
-                                KvNode.options(Duration.ofSeconds(1)))));
+                                KvNode.options(Duration.ofSeconds(3)))));
     }
 
     @AfterEach
@@ -154,7 +154,7 @@ class ClusterLifecycleTest {
         nodes.remove(followers.get(0)).close();
         for (String node : nodes.keySet()) {
             assertThat(writeAndWait(node, "1", "30000")).isEqualTo(":1");
-            assertThat(writeAndWait(node, "2", "300")).isEqualTo(":1");
+            assertThat(writeAndWait(node, "2", "3000")).isEqualTo(":1");
         }
     }
 

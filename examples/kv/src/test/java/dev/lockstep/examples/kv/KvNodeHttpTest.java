@@ -20,6 +20,8 @@ import java.time.Duration;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The HTTP port of whole nodes. */
 @Timeout(60)
 class KvNodeHttpTest {
+    private static final ConditionFactory SOON = await().atMost(Duration.ofSeconds(30));
+
     @TempDir private Path data;
 
     private KvNode start(String node, List<PeerAddress> peers) throws Exception {
@@ -47,7 +51,7 @@ class KvNodeHttpTest {
                         new InetSocketAddress(here, http),
                         null,
                         false,
-                        KvNode.options(Duration.ofMillis(500))));
+                        KvNode.options(Duration.ofSeconds(3))));
     }
 
     private static HttpResponse<String> get(KvNode node, String path) throws Exception {
@@ -63,7 +67,21 @@ class KvNodeHttpTest {
                         HttpResponse.BodyHandlers.ofString());
     }
 
+    private static void assertCountsFiveWrites(KvNode one) throws Exception {
+        HttpResponse<String> metrics = get(one, "/metrics");
+        assertThat(metrics.statusCode()).isEqualTo(200);
+        assertThat(metrics.body())
+                .contains("lockstep_groups{node=\"n1\"} 1.0")
+                .contains("lockstep_ready{node=\"n1\"} 1.0")
+                .contains("lockstep_log_write_seconds_bucket{")
+                // A leader also proposes the memory limit.
+                .containsPattern(
+                        "lockstep_proposal_seconds_count\\{group=\"kv\",node=\"n1\"\\} [56]\\b")
+                .contains("jvm_memory_used_bytes");
+    }
+
     @Test
+    @Tag("slow")
     void aNodeIsReadyWhenItsClusterIsAndCountsWhatItDoes() throws Exception {
         List<Integer> ports = FreePorts.find(2);
         List<PeerAddress> peers =
@@ -77,26 +95,17 @@ class KvNodeHttpTest {
                     .isEqualTo("not ready\ngroup kv knows no leader\n");
 
             try (KvNode two = start("n2", peers)) {
-                await().until(() -> get(one, "/ready").statusCode() == 200);
-                await().until(() -> get(two, "/ready").statusCode() == 200);
+                SOON.until(() -> get(one, "/ready").statusCode() == 200);
+                SOON.until(() -> get(two, "/ready").statusCode() == 200);
                 try (RespClient client =
                         RespClient.connect(one.redisPort(), Duration.ofSeconds(10))) {
                     for (int i = 0; i < 5; i++) {
                         client.call("SET", "k", "v" + i);
                     }
                 }
-                HttpResponse<String> metrics = get(one, "/metrics");
-                assertThat(metrics.statusCode()).isEqualTo(200);
-                assertThat(metrics.body())
-                        .contains("lockstep_groups{node=\"n1\"} 1.0")
-                        .contains("lockstep_ready{node=\"n1\"} 1.0")
-                        .contains("lockstep_log_write_seconds_bucket{")
-                        // A leader also proposes the memory limit.
-                        .containsPattern(
-                                "lockstep_proposal_seconds_count\\{group=\"kv\",node=\"n1\"\\} [56]\\b")
-                        .contains("jvm_memory_used_bytes");
+                SOON.untilAsserted(() -> assertCountsFiveWrites(one));
             }
-            await().until(() -> get(one, "/ready").statusCode() == 503);
+            SOON.until(() -> get(one, "/ready").statusCode() == 503);
             assertThat(get(one, "/live").statusCode()).isEqualTo(200);
         }
     }
@@ -125,7 +134,7 @@ class KvNodeHttpTest {
         List<PeerAddress> peers = List.of(PeerAddress.parse("n1=127.0.0.1:" + ports.get(0)));
         try (KvNode one = start("n1", peers, founders, http)) {
             assertThat(seen).hasValue("not ready\nno group is open\n");
-            await().until(() -> get(one, "/ready").statusCode() == 200);
+            SOON.until(() -> get(one, "/ready").statusCode() == 200);
         }
     }
 

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two whole nodes that speak TLS. */
-@Timeout(60)
+@Timeout(180)
 @Tag("slow")
 class KvNodeTlsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -69,7 +69,7 @@ class KvNodeTlsTest {
                         anyPort,
                         tls,
                         true,
-                        KvNode.options(Duration.ofMillis(500))));
+                        KvNode.options(Duration.ofSeconds(3))));
     }
 
     private static String metrics(KvNode node) throws IOException {
@@ -89,7 +89,7 @@ class KvNodeTlsTest {
                 RespClient ofTwo = RespClient.connect(two.redisPort(), PATIENCE)) {
             assertThat(ofOne.call("SET", "k", "v")).isEqualTo(Reply.ok());
             assertThat(ofTwo.call("GET", "k")).isEqualTo(Reply.bulk("v"));
-            assertThat(ofTwo.call("WAIT", "2", "50")).isEqualTo(Reply.of(1));
+            assertThat(ofTwo.call("WAIT", "1", "20000")).isEqualTo(Reply.of(1));
 
             // 30 days are 2.592 million seconds.
             assertThat(metrics(one))

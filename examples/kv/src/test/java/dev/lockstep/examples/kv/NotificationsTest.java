@@ -67,7 +67,7 @@ class NotificationsTest {
                         peers.stream().map(PeerAddress::node).toList(),
                         FileStorage.in(directory.resolve(node)),
                         ANY_PORT,
-                        KvNode.options(Duration.ofMillis(500))));
+                        KvNode.options(Duration.ofSeconds(3))));
     }
 
     @AfterEach

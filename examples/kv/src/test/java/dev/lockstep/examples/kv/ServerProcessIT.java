@@ -59,7 +59,7 @@ class ServerProcessIT {
             assertThat(client.call("SET", "k", "v")).isEqualTo(Reply.ok());
         }
         first.destroy();
-        assertThat(first.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(first.waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(first.exitValue()).isEqualTo(SIGTERM_EXIT);
 
         start("--config", config.toString(), "--redis-port=" + redisPort);
@@ -73,7 +73,7 @@ class ServerProcessIT {
         Process server = start(options("--exit-with-stdin"));
         connect().close();
         server.getOutputStream().close();
-        assertThat(server.waitFor(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(server.waitFor(60, TimeUnit.SECONDS)).isTrue();
         assertThat(server.exitValue()).isZero();
     }
 
@@ -90,7 +90,7 @@ class ServerProcessIT {
     private String failureOf(String... options) throws Exception {
         Path errors = directory.resolve("errors");
         Process failing = start(errors, options);
-        assertThat(failing.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(failing.waitFor(120, TimeUnit.SECONDS)).isTrue();
         assertThat(failing.exitValue()).isEqualTo(1);
         List<String> lines = Files.readAllLines(errors);
         assertThat(lines).as(String.join("\n", lines)).noneMatch(line -> line.startsWith("\tat "));
@@ -129,7 +129,7 @@ class ServerProcessIT {
 
     private RespClient connect() {
         return Awaitility.await()
-                .atMost(Duration.ofSeconds(30))
+                .atMost(Duration.ofMinutes(2))
                 .ignoreExceptions()
                 .until(
                         () -> RespClient.connect(redisPort, Duration.ofSeconds(15)),

@@ -102,7 +102,12 @@ class MicrometerMetricsTest {
                             .peers(peers)
                             .storage(FileStorage.in(data.resolve("n" + i)))
                             .transport(NettyTransport.plaintext())
-                            .options(RaftOptions.defaults().with().maxPayloadBytes(1000).build())
+                            .options(
+                                    RaftOptions.defaults()
+                                            .with()
+                                            .electionTimeout(Duration.ofSeconds(5))
+                                            .maxPayloadBytes(1000)
+                                            .build())
                             .metrics(mine)
                             .clock(clock)
                             .start();
@@ -157,8 +162,8 @@ class MicrometerMetricsTest {
         assertThat(proposal.getId().getTag("group")).isEqualTo("echo");
         assertThat(proposal.totalTime(TimeUnit.NANOSECONDS))
                 .isGreaterThan(here.get("lockstep.commit").timer().totalTime(TimeUnit.NANOSECONDS));
-        assertThat(here.get("lockstep.commit").timer().count()).isEqualTo(20);
-        assertThat(here.get("lockstep.completion").timer().count()).isEqualTo(20);
+        await().until(() -> here.get("lockstep.commit").timer().count() == 20);
+        await().until(() -> here.get("lockstep.completion").timer().count() == 20);
         await().until(() -> here.get("lockstep.apply.entries").summary().totalAmount() == 21);
         assertThat(here.get("lockstep.apply").timer().count()).isPositive();
         assertThat(here.get("lockstep.apply.wait").timer().count()).isPositive();
@@ -170,7 +175,9 @@ class MicrometerMetricsTest {
         assertThat(here.get("lockstep.log.bytes").summary().totalAmount()).isGreaterThan(20);
         assertThat(here.get("lockstep.log.writes").summary().totalAmount()).isPositive();
         String peer = "n" + (follower + 1);
-        assertThat(here.get("lockstep.ack").tags("peer", peer).timer().count()).isPositive();
+        // The other follower alone may have formed the quorum.
+        await().until(() -> groups.get(follower).status().applied() == 21);
+        await().until(() -> here.get("lockstep.ack").tags("peer", peer).timer().count() > 0);
         assertThat(here.get("lockstep.sent.entries").tags("peer", peer).counter().count())
                 .isGreaterThanOrEqualTo(21);
         assertThat(here.get("lockstep.sent.bytes").tags("peer", peer).counter().count())
@@ -211,7 +218,7 @@ class MicrometerMetricsTest {
                                                 .counter()
                                                 .count()
                                         == 1);
-        assertThat(gauge(here, "lockstep.group.snapshot")).isEqualTo(21);
+        await().until(() -> gauge(here, "lockstep.group.snapshot") == 21);
         assertThat(groups.get(leader).propose(Payload.of("x".repeat(1001))))
                 .failsWithin(Duration.ofSeconds(10));
         assertThat(

@@ -147,8 +147,10 @@ class KvServerTest {
         try (TestServer impatient = new TestServer(Duration.ofMillis(100));
                 RespClient other = impatient.connect();
                 RespClient deaf = impatient.connect()) {
-            deaf.call("SET", "big", "x".repeat(KvStore.MAX_VALUE_BYTES));
-            for (int i = 0; i < 1024; i++) {
+            // Requests fit in one packet, because the timeout also applies to incomplete ones.
+            assertThat(deaf.call("SETRANGE", "big", "" + (KvStore.MAX_VALUE_BYTES - 1), "x"))
+                    .isEqualTo(Reply.of(KvStore.MAX_VALUE_BYTES));
+            for (int i = 0; i < 256; i++) {
                 deaf.send("GET", "big");
             }
             deaf.flush();
@@ -244,7 +246,7 @@ class KvServerTest {
                 assertThatThrownBy(half::receive).isInstanceOf(EOFException.class);
             }
             assertThat(idle.call("PING")).isEqualTo(new Reply.Status("PONG"));
-            assertThat(impatient.requests.usedBytes()).isZero();
+            Awaitility.await().until(() -> impatient.requests.usedBytes() == 0);
         }
     }
 

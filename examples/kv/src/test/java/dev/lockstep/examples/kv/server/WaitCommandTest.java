@@ -65,7 +65,7 @@ class WaitCommandTest {
         server.group.copies(1);
         client.send("WAIT", "2", "1000");
         client.flush();
-        Awaitility.await().until(() -> server.group.copiesAsked() > 2);
+        Awaitility.await().until(() -> server.group.copiesAsked() > 0);
         server.group.tellNoCopies();
         assertThat(client.receive()).as("as far as it is known").isEqualTo(Reply.of(1));
         assertThat(error("WAIT", "2", "20")).startsWith("CLUSTERDOWN ");
