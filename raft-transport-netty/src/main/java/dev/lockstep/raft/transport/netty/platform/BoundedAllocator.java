@@ -27,10 +27,11 @@ public final class BoundedAllocator extends PooledByteBufAllocator {
         queueBudgetBytes = limitBytes / 3 - SOCKET_RESERVE_BYTES;
     }
 
+    /** Avoids Netty 4.2's default allocator, which does not pool our buffers on a small heap. */
     public static ByteBufAllocator forLimit(long limitBytes) {
         return limitBytes < AMPLE_LIMIT_BYTES
                 ? new BoundedAllocator(limitBytes)
-                : ByteBufAllocator.DEFAULT;
+                : PooledByteBufAllocator.DEFAULT;
     }
 
     /** Allocates a buffer for frames that may wait a long time for their socket. */
