@@ -217,6 +217,7 @@ final class OutboundQueue {
             if (remainder == null && !control.isEmpty()) {
                 remainder = control.poll();
                 remainderLane = control;
+                header = window.sendingControl(System.nanoTime()) ? PROBE : null;
             } else if (remainder == null) {
                 header = takeBulk();
             }

@@ -17,7 +17,13 @@ import java.util.ArrayDeque;
 public final class SendWindow {
     private static final int MIN_BYTES = 16 * 1024;
     private static final int PIECES_PER_WINDOW = 4;
-    private static final int MAX_UNPROBED_BYTES = 64 * 1024;
+
+    /** Each probe costs the peer a message, so on a fast link one covers several appends. */
+    private static final int MAX_UNPROBED_BYTES = 512 * 1024;
+
+    /** This much data could delay a heartbeat noticeably if the link suddenly became slow. */
+    private static final int SIGNIFICANT_BYTES = 64 * 1024;
+
     private static final long MILLI = 1_000_000;
     private static final long MIN_QUEUEING_NANOS = 150 * MILLI;
     private static final long MAX_QUEUEING_NANOS = 400 * MILLI;
@@ -95,21 +101,49 @@ public final class SendWindow {
         }
         sentNanos = nowNanos;
         unprobedBytes += bytes;
-        if (unprobedBytes < Math.min(pieceBytes(), MAX_UNPROBED_BYTES)) {
+        if (unprobedBytes < probeIntervalBytes()) {
             sentUnprobed(lane, bytes);
             return false;
         }
         logPosition += lane == Lane.LOG ? bytes : 0;
-        probes.addLast(new Probe(nowNanos, unprobedBytes, logPosition));
-        probedBytes += unprobedBytes;
-        unprobedBytes = 0;
+        probe(nowNanos);
         return true;
     }
 
-    /** Records bulk data that no probe follows. It counts as delivered with the data before it. */
+    /** A link that has started to queue is probed closely. */
+    private long probeIntervalBytes() {
+        return Math.min(
+                pieceBytes(),
+                probes.size() < PIECES_PER_WINDOW ? MAX_UNPROBED_BYTES : SIGNIFICANT_BYTES);
+    }
+
+    /** Records a control frame, and returns whether a probe must precede it. */
+    public boolean sendingControl(long nowNanos) {
+        boolean needsProbe = unprobedBytes >= SIGNIFICANT_BYTES;
+        if (needsProbe) {
+            probe(nowNanos);
+        }
+        return needsProbe;
+    }
+
+    private void probe(long nowNanos) {
+        probes.addLast(new Probe(nowNanos, unprobedBytes, logPosition));
+        probedBytes += unprobedBytes;
+        unprobedBytes = 0;
+    }
+
+    /** Returns whether everything that was sent counts as delivered. */
+    private boolean isDelivered() {
+        return probes.isEmpty() && unprobedBytes < SIGNIFICANT_BYTES;
+    }
+
+    /**
+     * Records bulk data that no probe follows. A little counts as delivered with the data before
+     * it.
+     */
     public void sentUnprobed(Lane lane, long bytes) {
         logPosition += lane == Lane.LOG ? bytes : 0;
-        if (probes.isEmpty()) {
+        if (isDelivered()) {
             log.deliveredUpTo(logPosition);
         }
     }
@@ -124,7 +158,7 @@ public final class SendWindow {
         probedBytes -= probe.bytes;
         windowBytes += probe.bytes;
         credits.addLast(new Credit(nowNanos, probe.bytes));
-        log.deliveredUpTo(probes.isEmpty() ? logPosition : probe.logPosition);
+        log.deliveredUpTo(isDelivered() ? logPosition : probe.logPosition);
         sample(nowNanos - probe.sentNanos, Math.floorDiv(nowNanos, EPOCH_NANOS));
     }
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.spi.Lane;
 import java.util.ArrayDeque;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -43,6 +44,25 @@ class SendWindowTest {
     void fillsTheLinkAndKeepsItsQueueShort(long mbit, long roundTripMillis) {
         assertThat(saturate(mbit, roundTripMillis, 60)).isGreaterThan(0.9);
         assertThat(longestQueueNanos).isLessThan(600 * MILLI);
+    }
+
+    @Test
+    void appendsOnAFastLinkShareTheProbeBeforeTheNextHeartbeat() {
+        saturate(1_000, 1, 2);
+        acknowledgements.forEach(unused -> window.acknowledged(now));
+        for (int i = 0; i < 3; i++) {
+            window.queued(Lane.LOG, 100_000, now);
+            assertThat(window.sent(Lane.LOG, 100_000, now)).isFalse();
+        }
+        assertThat(window.logBacklogNanos(now + MILLI)).isEqualTo(MILLI);
+
+        assertThat(window.sendingControl(now)).isTrue();
+        assertThat(window.sendingControl(now)).isFalse();
+        window.heard(now + SECOND);
+        assertThat(window.delayNanos(now + SECOND)).isEqualTo(SECOND);
+
+        window.acknowledged(now + SECOND);
+        assertThat(window.logBacklogNanos(now + SECOND)).isZero();
     }
 
     @ParameterizedTest
