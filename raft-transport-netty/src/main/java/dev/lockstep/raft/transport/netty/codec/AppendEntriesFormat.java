@@ -39,7 +39,11 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
             entrySize.reset();
             writeEntry(entry, entrySize);
             out.nested(ENTRIES, Math.toIntExact(entrySize.size()));
-            writeEntry(entry, out);
+            if (out instanceof FieldSizer sizer) {
+                sizer.add(entrySize);
+            } else {
+                writeEntry(entry, out);
+            }
         }
     }
 

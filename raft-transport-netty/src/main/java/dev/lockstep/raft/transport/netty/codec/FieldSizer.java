@@ -46,6 +46,11 @@ final class FieldSizer implements FieldSink {
         size += fields.size();
     }
 
+    /** Adds fields that were already measured. */
+    void add(FieldSizer measured) {
+        size += measured.size;
+    }
+
     static int ofTag(int field) {
         return field < 16 ? 1 : 2;
     }

@@ -8,14 +8,23 @@ import java.nio.ByteBuffer;
 final class FieldWriter implements FieldSink {
     private static final ByteBuffer NOWHERE = ByteBuffer.allocate(0);
 
+    /** A tag and a varint. */
+    private static final int MAX_FIELD_BYTES = 15;
+
+    /** Collects small fields, because writing to a direct buffer is costly per call. */
+    private final byte[] pending = new byte[256];
+
+    private int pendingBytes;
     private ByteBuffer out = NOWHERE;
 
     /** Sets the destination, which must be big-endian. */
     void to(ByteBuffer target) {
         out = target;
+        pendingBytes = 0;
     }
 
     void done() {
+        flush();
         assert !out.hasRemaining() : out.remaining() + " bytes were measured but not written";
         out = NOWHERE;
     }
@@ -32,6 +41,7 @@ final class FieldWriter implements FieldSink {
     public void fixed64(int field, long value) {
         if (value != 0) {
             tag(field, WireFormat.WIRETYPE_FIXED64);
+            flush();
             // The buffer belongs to Netty, which expects it to stay big-endian.
             out.putLong(Long.reverseBytes(value));
         }
@@ -42,7 +52,7 @@ final class FieldWriter implements FieldSink {
         if (value.size() != 0) {
             tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
             number(value.size());
-            value.writeTo(out);
+            raw(value);
         }
     }
 
@@ -54,19 +64,30 @@ final class FieldWriter implements FieldSink {
 
     @Override
     public void raw(Payload fields) {
+        flush();
         fields.writeTo(out);
     }
 
     private void tag(int field, int type) {
+        if (pendingBytes > pending.length - MAX_FIELD_BYTES) {
+            flush();
+        }
         number((long) field << 3 | type);
     }
 
     private void number(long value) {
         long rest = value;
+        int at = pendingBytes;
         while ((rest & ~0x7FL) != 0) {
-            out.put((byte) (rest | 0x80));
+            pending[at++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        out.put((byte) rest);
+        pending[at] = (byte) rest;
+        pendingBytes = at + 1;
+    }
+
+    private void flush() {
+        out.put(pending, 0, pendingBytes);
+        pendingBytes = 0;
     }
 }
