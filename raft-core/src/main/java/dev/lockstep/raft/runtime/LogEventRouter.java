@@ -9,6 +9,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -81,13 +82,15 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         }
     }
 
-    private <T> List<T> of(
+    private static <T> List<T> of(
             CoreLoop loop, List<T> outcomes, Function<T, GroupCommitWriter.Job> job) {
-        return loops.all().size() == 1
-                ? outcomes
-                : outcomes.stream()
-                        .filter(each -> job.apply(each).lane().coreLoop() == loop)
-                        .toList();
+        List<T> selected = new ArrayList<>();
+        for (int i = 0; i < outcomes.size(); i++) {
+            if (job.apply(outcomes.get(i)).lane().coreLoop() == loop) {
+                selected.add(outcomes.get(i));
+            }
+        }
+        return selected;
     }
 
     @Override
