@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.Map;
 
 /**
  * A summary of a replica's state. Replicas that have applied the same log have equal digests.
@@ -17,16 +18,16 @@ public record Digest(long index, long keys, String hash) {
     static Digest of(long index, Keyspace space) {
         MessageDigest sha = sha256();
         sha.update(new WireWriter().putLong(space.nowMillis()).toPayload().asByteBuffer());
-        space.from(0)
-                .forEach(
-                        (key, stored) ->
-                                sha.update(
-                                        new WireWriter()
-                                                .putBytes(key.bytes())
-                                                .putBytes(stored.value())
-                                                .putLong(stored.deadlineMillis())
-                                                .toPayload()
-                                                .asByteBuffer()));
+        for (Map.Entry<Key, StoredValue> entry : space.from(Key.firstAt(0))) {
+            StoredValue stored = entry.getValue();
+            sha.update(
+                    new WireWriter()
+                            .putBytes(entry.getKey().bytes())
+                            .putBytes(stored.value())
+                            .putLong(stored.deadlineMillis())
+                            .toPayload()
+                            .asByteBuffer());
+        }
         return new Digest(index, space.size(), HexFormat.of().formatHex(sha.digest()));
     }
 

@@ -1,6 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
-import java.util.NavigableMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,9 +49,9 @@ final class ExpiryAwareReadView implements ReadView {
     }
 
     @Override
-    public NavigableMap<Key, StoredValue> from(long hash) {
+    public Iterable<Map.Entry<Key, StoredValue>> from(Key first) {
         needsLog |= space.earliestDeadlineMillis() <= readerMillis;
-        return space.from(hash);
+        return space.from(first);
     }
 
     @Override

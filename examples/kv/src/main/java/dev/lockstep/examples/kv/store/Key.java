@@ -18,7 +18,7 @@ public final class Key implements Comparable<Key> {
     private final Payload bytes;
     private final long hash;
 
-    private Key(Payload bytes, long hash) {
+    Key(Payload bytes, long hash) {
         this.bytes = bytes;
         this.hash = hash;
     }

@@ -3,7 +3,7 @@ package dev.lockstep.examples.kv.store;
 import dev.lockstep.examples.kv.value.DumpFormat;
 import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
-import java.util.NavigableMap;
+import java.util.Map;
 
 /** Reads that inspect keys. */
 public sealed interface KeyRead extends Read {
@@ -68,13 +68,21 @@ public sealed interface KeyRead extends Read {
             }
             // The first key after a random hash would favor keys that follow large gaps.
             int skip = Math.floorMod(seed, Math.min(size, WINDOW_KEYS));
-            NavigableMap<Key, StoredValue> all = view.from(0);
             Key key = Key.of(Payload.of(seed));
             for (int i = 0; i <= skip; i++) {
-                Key next = all.higherKey(key);
-                key = next == null ? all.firstKey() : next;
+                key = successor(view, key);
             }
             return new Reply.Bulk(key.bytes());
+        }
+
+        /** Returns the next higher key, or the first key if there is none. */
+        private static Key successor(ReadView view, Key key) {
+            for (Map.Entry<Key, StoredValue> entry : view.from(key)) {
+                if (!entry.getKey().equals(key)) {
+                    return entry.getKey();
+                }
+            }
+            return view.from(Key.firstAt(0)).iterator().next().getKey();
         }
     }
 

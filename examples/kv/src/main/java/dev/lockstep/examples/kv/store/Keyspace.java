@@ -6,13 +6,9 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * same index, and an expired key never reappears.
  */
 final class Keyspace implements ReadView {
-    private final TreeMap<Key, StoredValue> entries = new TreeMap<>();
+    private KeyTable entries = new KeyTable();
     private final TreeSet<Deadline> deadlines = new TreeSet<>();
     private long nowMillis;
     private final Notifier notifier = new Notifier();
@@ -64,7 +60,7 @@ final class Keyspace implements ReadView {
     /** Returns a copy for a snapshot. Values are immutable and are shared. */
     Keyspace copy() {
         Keyspace copy = new Keyspace();
-        copy.entries.putAll(entries); // linear time, because the source is sorted
+        copy.entries = entries.copy();
         copy.nowMillis = nowMillis;
         copy.revision = revision;
         copy.limit = limit;
@@ -82,7 +78,7 @@ final class Keyspace implements ReadView {
     void writeTo(DataOutputStream out, int format) throws IOException {
         out.writeLong(nowMillis);
         out.writeInt(entries.size());
-        for (Map.Entry<Key, StoredValue> entry : entries.entrySet()) {
+        for (Map.Entry<Key, StoredValue> entry : from(Key.firstAt(0))) {
             write(entry.getKey().bytes(), out);
             write(entry.getValue().value(), out);
             out.writeLong(entry.getValue().deadlineMillis());
@@ -101,7 +97,7 @@ final class Keyspace implements ReadView {
 
     /** Replaces the contents with the output of {@link #writeTo}. */
     void readFrom(DataInputStream in, int format) throws IOException {
-        entries.clear();
+        entries = new KeyTable();
         deadlines.clear();
         usedBytes = 0;
         nowMillis = in.readLong();
@@ -164,8 +160,8 @@ final class Keyspace implements ReadView {
 
     /** Removes all keys. */
     void clear() {
-        while (!entries.isEmpty()) {
-            remove(entries.firstKey());
+        while (entries.size() > 0) {
+            remove(from(Key.firstAt(0)).iterator().next().getKey());
         }
     }
 
@@ -175,7 +171,7 @@ final class Keyspace implements ReadView {
         forgetDeadline(key, old);
         if (stored != null && stored.isVolatile()) {
             // Share the map's instance of the key, so that its bytes are in memory only once.
-            Key shared = old == null ? key : Objects.requireNonNull(entries.floorKey(key));
+            Key shared = old == null ? key : entries.intern(key);
             deadlines.add(new Deadline(stored.deadlineMillis(), shared));
         }
         long oldBytes = MemoryLimit.sizeOf(key, old);
@@ -280,8 +276,8 @@ final class Keyspace implements ReadView {
     }
 
     @Override
-    public NavigableMap<Key, StoredValue> from(long hash) {
-        return Collections.unmodifiableNavigableMap(entries.tailMap(Key.firstAt(hash), true));
+    public Iterable<Map.Entry<Key, StoredValue>> from(Key first) {
+        return entries.from(first);
     }
 
     @Override

@@ -15,7 +15,7 @@ public record MemoryLimit(long membersBytes, long overrideBytes) {
     static final MemoryLimit NONE = new MemoryLimit(0, AUTO);
     static final String OOM = "OOM command not allowed when used memory > 'maxmemory'.";
 
-    /** The objects around a key and its value, including the tree node in a snapshot's copy. */
+    /** The objects around a key and its value, including its place in a snapshot's copy. */
     private static final int ENTRY_BYTES = 184;
 
     private static final int DEADLINE_BYTES = 64;

@@ -4,6 +4,7 @@ import dev.lockstep.examples.kv.value.Glob;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only operation, which can run either in a log entry or as a query. */
@@ -163,7 +164,8 @@ public non-sealed interface Read extends Operation {
         public Reply answer(ReadView view) {
             Glob glob = new Glob(pattern);
             List<Reply> keys = new ArrayList<>();
-            for (Key key : view.from(0).keySet()) {
+            for (Map.Entry<Key, StoredValue> entry : view.from(Key.firstAt(0))) {
+                Key key = entry.getKey();
                 if (glob.matches(key.bytes())) {
                     keys.add(new Reply.Bulk(key.bytes()));
                 }
@@ -197,7 +199,8 @@ public non-sealed interface Read extends Operation {
             long seen = 0;
             long hash = -1;
             long next = 0;
-            for (Key key : view.from(cursor).keySet()) {
+            for (Map.Entry<Key, StoredValue> entry : view.from(Key.firstAt(cursor))) {
+                Key key = entry.getKey();
                 if (seen >= count && key.hash() != hash) {
                     next = key.hash();
                     break;

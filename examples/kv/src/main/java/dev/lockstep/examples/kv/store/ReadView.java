@@ -1,7 +1,7 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.raft.model.Payload;
-import java.util.NavigableMap;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A read-only view of the keyspace. */
@@ -12,8 +12,8 @@ interface ReadView {
     /** Returns the number of keys. */
     int size();
 
-    /** Returns an unmodifiable view of the entries from the given {@link Key#hash} onward. */
-    NavigableMap<Key, StoredValue> from(long hash);
+    /** Returns the entries from the given key onward, in key order. */
+    Iterable<Map.Entry<Key, StoredValue>> from(Key first);
 
     /** Returns a number that increases with every change to a key. */
     long revision();
