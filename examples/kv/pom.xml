@@ -43,7 +43,7 @@
             <artifactId>raft-admin</artifactId>
         </dependency>
         <dependency>
-            <!-- An application may take all of Netty; the Redis codec is in it. -->
+            <!-- An application may take all of Netty. -->
             <groupId>io.netty</groupId>
             <artifactId>netty-all</artifactId>
         </dependency>

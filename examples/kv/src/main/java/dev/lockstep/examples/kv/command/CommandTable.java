@@ -5,17 +5,19 @@ import dev.lockstep.examples.kv.protocol.CommandException;
 import dev.lockstep.examples.kv.store.Reply;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 
 /** Looks up commands by name, and rejects unknown ones with the same errors as Redis. */
 public final class CommandTable {
     private static final int MAX_ECHOED_CHARS = 128;
 
-    private final TreeMap<String, CommandSpec> specs = new TreeMap<>();
+    private final Map<String, CommandSpec> specs = new HashMap<>();
     private final Set<String> containers = new HashSet<>();
 
     /** Creates the table of all commands that the server supports. */
@@ -54,6 +56,7 @@ public final class CommandTable {
                 new Reply.Array(
                         specs.keySet().stream()
                                 .filter(name -> name.startsWith(container + "|"))
+                                .sorted()
                                 .map(name -> name.replace('|', ' ').toUpperCase(Locale.ROOT))
                                 .map(Reply.Status::new)
                                 .toList());
@@ -63,7 +66,7 @@ public final class CommandTable {
 
     /** Returns every command and subcommand, sorted by name. */
     Collection<CommandSpec> all() {
-        return specs.values();
+        return specs.values().stream().sorted(Comparator.comparing(CommandSpec::name)).toList();
     }
 
     public Step parse(Arguments args, ClientSession session) {

@@ -35,11 +35,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Redis clients pipeline requests and rely on that order: a GET sees the SET before it.
  * Concurrent proposals can be reordered by a leader change or a retry, so a connection has at most
- * one in flight. Requests that arrived together, up to a limit, form one log entry and are applied
- * in sequence; later requests wait for the next batch. A long pipeline therefore needs few entries,
- * and a client that waits for each reply sees no extra latency. Reads mixed with writes go into the
- * same entry and see the writes before them. A batch of only reads is one linearizable read, which
- * normally needs no entry.
+ * one in flight. Requests that arrived together, up to a limit, go into one log entry and are
+ * applied in sequence; later requests wait for the next batch. A long pipeline therefore needs few
+ * entries, and a client that waits for each reply sees no extra latency. Reads mixed with writes go
+ * into the same entry and see the writes before them. A batch of only reads is one linearizable
+ * read, which normally needs no entry.
  *
  * <p>All methods run on the connection's event loop.
  */
@@ -73,7 +73,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     /** Whether the current batch is waiting for a result. */
     private boolean inFlight;
 
-    /** Set after a protocol error. The decoders keep running, but their output is ignored. */
+    /** Set after a protocol error. Later requests are ignored. */
     private boolean broken;
 
     private boolean closing;
@@ -141,7 +141,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             } else if (!waiting.isEmpty()) {
                 PipelineBatch next = nextBatch();
                 batch = next;
-                write(context, next, 0, out -> next.writeReplies(List.of(), out));
+                if (!next.startsWithOperation()) {
+                    write(context, next, 0, out -> next.writeReplies(List.of(), out));
+                }
             } else {
                 break;
             }

@@ -4,9 +4,8 @@ import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.ServerContext;
-import dev.lockstep.examples.kv.protocol.LineEndingNormalizer;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
-import dev.lockstep.examples.kv.protocol.RequestAssembler;
+import dev.lockstep.examples.kv.protocol.RequestDecoder;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.raft.node.RaftGroup;
@@ -20,6 +19,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -32,8 +32,6 @@ import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.codec.redis.FixedRedisMessagePool;
-import io.netty.handler.codec.redis.RedisDecoder;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -41,6 +39,8 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,12 +57,6 @@ public final class KvServer implements AutoCloseable {
     private static final int MAX_REQUEST_BYTES = MAX_COMMAND_BYTES - 64 * 1024;
 
     static final int MAX_CLIENTS = 10_000;
-
-    /**
-     * The limit for inline commands. It is small because the decoder buffers partial lines outside
-     * the memory budget.
-     */
-    private static final int MAX_LINE_BYTES = 4 * 1024;
 
     private static final Logger log = LoggerFactory.getLogger(KvServer.class);
 
@@ -196,7 +190,8 @@ public final class KvServer implements AutoCloseable {
             throws IOException {
         IoHandlerFactory handlers =
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
-        int threads = Math.min(MAX_THREADS, Runtime.getRuntime().availableProcessors());
+        // Replication, the log and the state machine need the other cores.
+        int threads = Math.min(MAX_THREADS, (Runtime.getRuntime().availableProcessors() + 1) / 2);
         EventLoopGroup loops =
                 new MultiThreadIoEventLoopGroup(
                         threads, new DefaultThreadFactory("redis", true), handlers);
@@ -227,14 +222,13 @@ public final class KvServer implements AutoCloseable {
         private final ServerContext serverContext;
         private final ChannelGroup channels;
         private final Duration timeout;
-        private final ReplicatedStore store;
+        private final Map<EventLoop, ReplicatedStore> stores = new ConcurrentHashMap<>();
         private final CommandTable table;
 
         Initializer(ServerContext serverContext, ChannelGroup channels, Duration timeout) {
             this.serverContext = serverContext;
             this.channels = channels;
             this.timeout = timeout;
-            this.store = new ReplicatedStore(serverContext.group());
             this.table = CommandTable.create();
         }
 
@@ -261,6 +255,10 @@ public final class KvServer implements AutoCloseable {
                                 serverContext.connections().incrementAndGet(),
                                 serverContext,
                                 channel.eventLoop());
+                ReplicatedStore store =
+                        stores.computeIfAbsent(
+                                channel.eventLoop(),
+                                loop -> new ReplicatedStore(serverContext.group(), loop));
                 if (!session.authentication().isComplete()) {
                     channel.pipeline()
                             .addLast(new UnauthenticatedLimit(session.authentication(), timeout));
@@ -269,11 +267,7 @@ public final class KvServer implements AutoCloseable {
                         .addLast(
                                 new IdleStateHandler(
                                         true, 0, timeout.toMillis(), 0, TimeUnit.MILLISECONDS))
-                        .addLast(new LineEndingNormalizer())
-                        .addLast(
-                                new RedisDecoder(
-                                        MAX_LINE_BYTES, FixedRedisMessagePool.INSTANCE, true))
-                        .addLast(new RequestAssembler(MAX_REQUEST_BYTES, serverContext.requests()))
+                        .addLast(new RequestDecoder(MAX_REQUEST_BYTES, serverContext.requests()))
                         .addLast(new Connection(table, store, session, MAX_REQUEST_BYTES));
             }
             channels.add(channel);

@@ -44,6 +44,10 @@ final class PipelineBatch {
                         || (last() instanceof Step.Run run && run.endsBatch()));
     }
 
+    boolean startsWithOperation() {
+        return steps.get(0) instanceof Step.Run;
+    }
+
     boolean isAnswered() {
         return answered == steps.size();
     }
@@ -90,7 +94,7 @@ final class PipelineBatch {
                     .get()
                     .thenApply(reply -> memory.reserve(List.of(reply.encode()), false));
         }
-        boolean writes = !operations.stream().allMatch(Read.class::isInstance);
+        boolean writes = ReplicatedStore.hasWrites(operations);
         return store.run(operations, session).thenApply(replies -> memory.reserve(replies, writes));
     }
 

@@ -10,25 +10,28 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftGroup;
+import io.netty.util.concurrent.EventExecutor;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Runs operations on the replicated state. */
+/** Runs the operations of one event loop's clients on the replicated state. */
 final class ReplicatedStore {
     /** A reader time at which no stored key has expired. */
     private static final long NO_CLOCK = 0;
 
     private final RaftGroup group;
+    private final WriteCombiner writes;
 
-    ReplicatedStore(RaftGroup group) {
+    ReplicatedStore(RaftGroup group, EventExecutor loop) {
+        this.writes = new WriteCombiner(group, loop);
         this.group = group;
     }
 
     /**
      * Runs operations in order, atomically and linearizably. If all are reads, they bypass the log
-     * unless the result depends on log time. Otherwise all of them are proposed as one entry.
+     * unless the result depends on log time. Otherwise all of them are proposed in one entry.
      *
      * @param session records the index of a write before the future completes
      * @return the encoded replies; operations beyond the last reply were not run
@@ -40,13 +43,12 @@ final class ReplicatedStore {
 
     private CompletableFuture<List<ByteBuffer>> execute(
             List<Operation> operations, ClientSession session) {
-        List<Read> reads =
-                operations.stream().filter(Read.class::isInstance).map(Read.class::cast).toList();
-        if (reads.size() < operations.size()) {
-            return propose(operations)
-                    .whenComplete((stamped, failure) -> recordOutcome(session, stamped, failure))
-                    .thenApply(stamped -> BatchResult.read(stamped.answer()));
+        if (hasWrites(operations)) {
+            return writes.propose(operations)
+                    .whenComplete((result, failure) -> recordOutcome(session, result, failure))
+                    .thenApply(WriteCombiner.Result::replies);
         }
+        List<Read> reads = operations.stream().map(Read.class::cast).toList();
         return query(group.logTimeMillis(), reads)
                 .thenCompose(
                         answer ->
@@ -62,7 +64,7 @@ final class ReplicatedStore {
      */
     private CompletableFuture<Payload> readThroughLog(
             List<Operation> operations, List<Read> reads) {
-        return propose(operations)
+        return group.proposeStamped(new Request.Batch(operations).toPayload())
                 .thenApply(Stamped::answer)
                 .thenCompose(
                         answer ->
@@ -75,15 +77,22 @@ final class ReplicatedStore {
         return group.read(new Request.Query(readerMillis, reads).toPayload());
     }
 
-    private CompletableFuture<Stamped> propose(List<Operation> operations) {
-        return group.proposeStamped(new Request.Batch(operations).toPayload());
+    static boolean hasWrites(List<Operation> operations) {
+        for (Operation operation : operations) {
+            if (!(operation instanceof Read)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** Records a write's outcome for WAIT. Reads that go through the log are not recorded. */
     private static void recordOutcome(
-            ClientSession session, @Nullable Stamped stamped, @Nullable Throwable failure) {
-        if (stamped != null) {
-            session.recordWrite(stamped.index());
+            ClientSession session,
+            WriteCombiner.@Nullable Result result,
+            @Nullable Throwable failure) {
+        if (result != null) {
+            session.recordWrite(result.index());
         } else if (failure != null && !(ErrorReplies.cause(failure) instanceof NotDone)) {
             session.recordUnknownWrite();
         }

@@ -51,6 +51,7 @@ public sealed interface Reply {
     /** A simple string, such as {@code OK}. */
     record Status(String text) implements Reply {
         private static final Status OK = new Status("OK");
+        private static final Payload ENCODED_OK = Payload.of("+OK\r\n");
 
         @Override
         public long maxBytes() {
@@ -59,7 +60,11 @@ public sealed interface Reply {
 
         @Override
         public void writeTo(WireWriter out) {
-            out.putByte('+').putRaw(text).putRaw("\r\n");
+            if (text.equals(OK.text)) {
+                out.putRaw(ENCODED_OK);
+            } else {
+                out.putByte('+').putRaw(text).putRaw("\r\n");
+            }
         }
     }
 

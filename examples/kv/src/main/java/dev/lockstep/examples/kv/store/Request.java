@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv.store;
 
 import dev.lockstep.raft.model.Payload;
+import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
@@ -57,6 +58,26 @@ public sealed interface Request {
      */
     record Batch(List<Operation> operations) implements Request {
         static final byte KIND = 1;
+        private static final int COUNT_AT = 2;
+        private static final int HEADER_BYTES = COUNT_AT + Integer.BYTES;
+
+        /** Joins encoded batches into one that has all their operations, in order. */
+        public static Payload concatenate(List<Payload> batches) {
+            if (batches.size() == 1) {
+                return batches.get(0);
+            }
+            int bytes = HEADER_BYTES;
+            int count = 0;
+            for (Payload batch : batches) {
+                bytes += batch.size() - HEADER_BYTES;
+                count += batch.asByteBuffer().getInt(COUNT_AT);
+            }
+            ByteBuffer out = ByteBuffer.allocate(bytes).put(VERSION).put(KIND).putInt(count);
+            for (Payload batch : batches) {
+                batch.from(HEADER_BYTES).writeTo(out);
+            }
+            return Payload.wrap(out.array());
+        }
 
         @Override
         public Payload toPayload() {

@@ -65,7 +65,8 @@ public final class WireWriter {
 
     private ByteBuffer ensureCapacity(int bytes) {
         if (buffer.remaining() < bytes) {
-            int needed = Math.addExact(buffer.position(), bytes);
+            // The margin keeps the short fields after a value from doubling the buffer.
+            long needed = (long) Math.addExact(buffer.position(), bytes) + FIRST_CAPACITY;
             int capacity =
                     (int) Math.min(Math.max(2L * buffer.capacity(), needed), Integer.MAX_VALUE - 8);
             ByteBuffer larger = ByteBuffer.wrap(Arrays.copyOf(buffer.array(), capacity));

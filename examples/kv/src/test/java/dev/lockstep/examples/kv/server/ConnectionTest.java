@@ -37,7 +37,7 @@ class ConnectionTest {
                 .addLast(
                         new Connection(
                                 CommandTable.create(),
-                                new ReplicatedStore(group),
+                                new ReplicatedStore(group, channel.eventLoop()),
                                 new ClientSession(1, serverContext, channel.eventLoop()),
                                 MAX_BATCH_BYTES));
     }
