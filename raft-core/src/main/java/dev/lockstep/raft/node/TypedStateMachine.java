@@ -5,9 +5,11 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine that works with application types. Call it through {@link GroupClient#typed}. The
@@ -23,6 +25,11 @@ import java.util.Objects;
  */
 public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachine {
     private final Codecs<C, Q, R> codecs;
+
+    /** The query that {@link #prepareRead} has just declined, kept so that it is decoded once. */
+    private @Nullable Decoded<Q> declined;
+
+    private record Decoded<Q>(Payload encoded, Q query) {}
 
     /** Creates a state machine that uses the same codecs as its clients. */
     protected TypedStateMachine(Codecs<C, Q, R> codecs) {
@@ -70,7 +77,45 @@ public abstract class TypedStateMachine<C, Q, R> implements PublishingStateMachi
 
     @Override
     public final Payload query(Payload query) {
-        return encode(read(codecs.queries().decode(query)));
+        Decoded<Q> last = declined;
+        declined = null;
+        return encode(
+                read(
+                        last != null && last.encoded().equals(query)
+                                ? last.query()
+                                : codecs.queries().decode(query)));
+    }
+
+    /**
+     * Captures the state for a query that runs on another thread, as described in {@link
+     * StateMachine#prepareQuery}. That thread also encodes the result, so the result codec must be
+     * thread-safe.
+     *
+     * @return the remaining work, or {@code null} (the default) to call {@link #read} instead
+     */
+    protected @Nullable PreparedQuery<R> prepareRead(Q query) {
+        return null;
+    }
+
+    @Override
+    public final @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        Q decoded = codecs.queries().decode(query);
+        PreparedQuery<R> prepared = prepareRead(decoded);
+        if (prepared == null) {
+            declined = new Decoded<>(query, decoded);
+            return null;
+        }
+        return new PreparedQuery<>() {
+            @Override
+            public Payload run() throws Exception {
+                return encode(prepared.run());
+            }
+
+            @Override
+            public void close() {
+                prepared.close();
+            }
+        };
     }
 
     private C decode(Payload command) {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -51,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  *   end            the completion loop, for results not from the local state machine
  *   callbacks      started on demand, for callbacks that the application's executor rejects
  *   apply-n        state machines
+ *   query-n        started on demand, for prepared queries
  *   watchdog       reports a JVM error that has stopped the host
  * </pre>
  */
@@ -77,6 +79,7 @@ public final class HostRuntime {
     private final EventLoop receiveLoop;
     private final EventLoop completionLoop;
     private final ApplyLoops applyLoops;
+    private final QueryLoops queryLoops;
     private final LoopPlacement placement;
     private final HostGroups groups;
     private final AttributeExchange attributes;
@@ -187,7 +190,9 @@ public final class HostRuntime {
                                 : new ApplicationExecutor(
                                         application, this::startFallbackLoop, clock, failStop),
                         failStop);
-        applyLoops = new ApplyLoops(guarded, parts.applyLoops(), clock);
+        queryLoops =
+                new QueryLoops(name -> failStop.observe(workers.loop(name)), parts.applyLoops());
+        applyLoops = new ApplyLoops(guarded, parts.applyLoops(), queryLoops, clock);
         placement = new LoopPlacement(hostLoops.all(), applyLoops, snapshotLoops);
         LogEventRouter logEvents = new LogEventRouter(hostLoops, store, listener);
         GroupCommitWriter writer =
@@ -271,8 +276,8 @@ public final class HostRuntime {
     /**
      * Starts stall detection. Only the core and completion loops affect liveness: a restart does
      * not repair a disk, and a state machine may be restoring a large snapshot. {@link
-     * HostInspector#health} reports those stalls as not ready. Snapshot loops are expected to be
-     * slow and are not watched.
+     * HostInspector#health} reports those stalls as not ready. Snapshot and query loops are
+     * expected to be slow and are not watched.
      */
     private void watchLoops(long stallNanos) {
         hostLoops.all().forEach(each -> watch.add(each.name(), each.loop(), true));
@@ -401,6 +406,11 @@ public final class HostRuntime {
                 .thenMarkStorageClosed()
                 .then("close", groups::forgetRemaining)
                 .then("close", metrics::hostClosed);
+        // Reads that are still being drained may start more query loops.
+        for (int i = 0; i < queryLoops.maxLoops(); i++) {
+            int number = i;
+            sequence.then(QueryLoops.name(number), () -> queryLoops.close(number));
+        }
         applyLoops.all().forEach(each -> sequence.then(each.name(), each.loop()::close));
         sequence.then("end", completionLoop::close)
                 .then("watchdog", watchdog::close)
@@ -420,6 +430,7 @@ public final class HostRuntime {
         return hostLoops.first().loop().inLoop()
                 || callbacks.inFallbackLoop()
                 || watchdog.inLoop()
+                || queryLoops.inLoop()
                 || ownLoops().stream().anyMatch(EventLoop::inLoop);
     }
 

@@ -90,10 +90,10 @@ final class LoopPlacement {
             assignment = Objects.requireNonNull(assignments.get(group));
             releases.add(pending);
         }
+        GroupTasks queries = assignment.apply.queryThreads().tasks();
+        Runnable finish = () -> finishRelease(group, assignment, pending);
         assignment.apply.execute(
-                () ->
-                        assignment.snapshot.whenDone(
-                                () -> finishRelease(group, assignment, pending)));
+                () -> queries.whenDone(() -> assignment.snapshot.whenDone(finish)));
     }
 
     private void finishRelease(GroupId group, Assignment assignment, PendingRelease pending) {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The application state that a group replicates. Lockstep rebuilds it after a restart from the
@@ -20,7 +21,7 @@ import java.util.OptionalLong;
  *
  * <p>An instance belongs to one replica. Its methods are called by one thread at a time, and each
  * call happens-before the next, so they need no locking. The exception is {@link
- * #validateProposal}.
+ * #validateProposal}. To run slow queries on other threads, implement {@link #prepareQuery}.
  *
  * <h2>Failures</h2>
  *
@@ -83,6 +84,24 @@ public interface StateMachine {
      * @return the response
      */
     Payload query(Payload query);
+
+    /**
+     * Captures the state that a query needs, so that the query can run on another thread while
+     * commands and other queries continue. No commands are applied during this call, so return
+     * quickly with a copy or an immutable version, as in {@link #snapshot}. The read takes effect
+     * at this call and keeps the guarantees of its level. An exception fails only this read.
+     *
+     * <p>The result must equal what {@link #query} would return now. A read that has to wait for a
+     * thread may be prepared more than once. A wrapper around another state machine should forward
+     * this method.
+     *
+     * @param query the payload passed to {@code RaftGroup.read}
+     * @return the remaining work, which Lockstep runs and closes, or {@code null} (the default) to
+     *     call {@link #query} instead, which is faster for a cheap query
+     */
+    default @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return null;
+    }
 
     /**
      * Captures the current state so that the log up to this point can be discarded (§5.1 of the

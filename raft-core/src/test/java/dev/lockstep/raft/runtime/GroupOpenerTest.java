@@ -21,6 +21,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
+import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
@@ -201,7 +202,8 @@ class GroupOpenerTest {
                 group,
                 host,
                 OPTIONS,
-                new ApplyLoops(apply -> loop, 1, clock).queue(group),
+                new ApplyLoops(apply -> loop, 1, new QueryLoops(query -> loop, 1), clock)
+                        .queue(group),
                 new ProposalValidator(new Machine()),
                 new Callbacks(Runnable::run, null),
                 new PendingBytes(new LongAdder(), () -> 1),

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
+import dev.lockstep.raft.runtime.apply.QueryLoops;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
 import dev.lockstep.raft.spi.Clock;
@@ -22,7 +23,11 @@ class LoopPlacementTest {
     private final LoopPlacement placement =
             new LoopPlacement(
                     hosts,
-                    new ApplyLoops(name -> name.endsWith("0") ? first : second, 2, Clock.SYSTEM),
+                    new ApplyLoops(
+                            name -> name.endsWith("0") ? first : second,
+                            2,
+                            new QueryLoops(name -> first, 2),
+                            Clock.SYSTEM),
                     List.of(snapshots));
 
     @Test

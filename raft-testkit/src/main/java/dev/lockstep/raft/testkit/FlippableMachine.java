@@ -3,11 +3,13 @@ package dev.lockstep.raft.testkit;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** Simulates silent memory corruption: a flipped bit changes the state hash but no result. */
 class FlippableMachine implements StateMachine {
@@ -55,6 +57,11 @@ class FlippableMachine implements StateMachine {
     @Override
     public Payload query(Payload question) {
         return machine.query(question);
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return machine.prepareQuery(query);
     }
 
     @Override

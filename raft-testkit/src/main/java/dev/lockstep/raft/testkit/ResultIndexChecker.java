@@ -4,11 +4,14 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Values;
 import dev.lockstep.raft.testkit.sim.SimulationError;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 final class ResultIndexChecker {
     /** An upper bound on clock drift, as a fraction. */
     private static final double MOST_DRIFT = 0.002;
+
+    /** A prepared query is checked after this many later ones, which bounds the open views. */
+    private static final int PREPARED_QUERY_DELAY = 16;
 
     private long reached;
     private final List<Seen> seen = new ArrayList<>();
@@ -152,13 +158,22 @@ final class ResultIndexChecker {
     void check(List<Command> log, StateMachine state) {
         List<Seen> byIndex = new ArrayList<>(seen);
         byIndex.sort((a, b) -> Long.compare(a.answer().index(), b.answer().index()));
+        Deque<PreparedQueryCheck> delayed = new ArrayDeque<>();
         int next = 0;
         for (Seen read : byIndex) {
             while (next < log.size() && log.get(next).position().index() <= read.answer().index()) {
                 Payload unused = state.apply(log.get(next++));
             }
             Payload expected = state.query(read.question());
+            PreparedQuery<Payload> prepared = state.prepareQuery(read.question());
+            if (prepared != null) {
+                delayed.addLast(new PreparedQueryCheck(read.question(), expected, prepared));
+            }
+            if (delayed.size() > PREPARED_QUERY_DELAY) {
+                delayed.removeFirst().run();
+            }
             if (!read.answer().answer().equals(expected)) {
+                delayed.forEach(PreparedQueryCheck::run); // reports a more specific cause
                 throw new SimulationError(
                         "a read did not see the state at its index: query "
                                 + Values.show(read.question())
@@ -170,6 +185,7 @@ final class ResultIndexChecker {
                                         "new instance", expected, "read", read.answer().answer()));
             }
         }
+        delayed.forEach(PreparedQueryCheck::run);
     }
 
     private static void require(boolean condition, Seen read, String what) {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -95,6 +96,11 @@ final class StoredMachine implements DurableStateMachine {
     @Override
     public Payload query(Payload question) {
         return machine.query(question);
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return machine.prepareQuery(query);
     }
 
     @Override

@@ -3,9 +3,10 @@ package dev.lockstep.raft.runtime.apply;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.loop.Throwables;
 
-/** Builds the faults that stop a replica from applying entries. */
+/** Builds the faults that stop a replica from applying entries, and the failure of a query. */
 public final class ApplyFaults {
     /** Explains how to reset one group without affecting the others in its directory. */
     static final String RESET_ADVICE =
@@ -27,6 +28,18 @@ public final class ApplyFaults {
                         + ". The entry is committed and skipping it would make the replicas "
                         + "diverge, so this replica has stopped before it. Fix the state "
                         + "machine and open the group again.");
+    }
+
+    static NotDone queryFailed(GroupId group, Throwable cause) {
+        NotDone failure =
+                new NotDone(
+                        NotDone.Reason.QUERY_FAILED,
+                        "the state machine of group "
+                                + group
+                                + " failed a query: "
+                                + Throwables.text(cause));
+        failure.initCause(cause);
+        return failure;
     }
 
     static Fault notCommitted(GroupId group, LogPosition last, Throwable cause) {

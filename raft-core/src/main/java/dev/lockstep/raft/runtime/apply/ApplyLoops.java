@@ -39,6 +39,7 @@ public final class ApplyLoops {
     private static final long REPORT_INTERVAL_NANOS = 30_000_000_000L;
 
     private final Workers workers;
+    private final QueryLoops queryLoops;
     private final Clock clock;
     private final List<ApplyScheduler> schedulers = new ArrayList<>();
     private final List<Slow> slow = new ArrayList<>();
@@ -66,8 +67,9 @@ public final class ApplyLoops {
         }
     }
 
-    public ApplyLoops(Workers workers, int count, Clock clock) {
+    public ApplyLoops(Workers workers, int count, QueryLoops queryLoops, Clock clock) {
         this.workers = workers;
+        this.queryLoops = queryLoops;
         this.clock = clock;
         this.reportedNanos = clock.nanoTime() - REPORT_INTERVAL_NANOS;
         for (int i = 0; i < count; i++) {
@@ -91,7 +93,7 @@ public final class ApplyLoops {
 
     /** Creates the queue for a group that is being opened. */
     public synchronized ApplyQueue queue(GroupId group) {
-        return new ApplyQueue(group, nextScheduler(), clock);
+        return new ApplyQueue(group, nextScheduler(), queryLoops.share(), clock);
     }
 
     private ApplyScheduler nextScheduler() {

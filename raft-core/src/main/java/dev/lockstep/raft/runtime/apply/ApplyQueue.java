@@ -29,6 +29,7 @@ public final class ApplyQueue implements Executor {
     private final AtomicBoolean isDue = new AtomicBoolean();
 
     private final Clock clock;
+    private final QueryLoops.Share queryThreads;
     private final ApplyLoad load = new ApplyLoad();
     private volatile ApplyScheduler scheduler;
 
@@ -55,9 +56,11 @@ public final class ApplyQueue implements Executor {
 
     private int dueTurn;
 
-    ApplyQueue(GroupId group, ApplyScheduler scheduler, Clock clock) {
+    ApplyQueue(
+            GroupId group, ApplyScheduler scheduler, QueryLoops.Share queryThreads, Clock clock) {
         this.group = group;
         this.scheduler = scheduler;
+        this.queryThreads = queryThreads;
         this.clock = clock;
     }
 
@@ -124,6 +127,10 @@ public final class ApplyQueue implements Executor {
 
     boolean hadLongTurn() {
         return longTurns > 0;
+    }
+
+    public QueryLoops.Share queryThreads() {
+        return queryThreads;
     }
 
     public ApplyLoad load() {

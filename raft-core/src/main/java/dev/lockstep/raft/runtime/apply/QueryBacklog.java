@@ -94,7 +94,10 @@ final class QueryBacklog {
     }
 
     private Overloaded rejection(PendingRead read, long nowNanos) {
-        long waitNanos = (deferred.size() + 1L) * cost.nanos(nowNanos);
+        return overloaded(read, (deferred.size() + 1L) * cost.nanos(nowNanos));
+    }
+
+    static Overloaded overloaded(PendingRead read, long waitNanos) {
         Duration retryAfter =
                 Duration.ofNanos(Math.min(waitNanos, read.deadlineNanos - read.begunNanos) / 2);
         return new Overloaded(

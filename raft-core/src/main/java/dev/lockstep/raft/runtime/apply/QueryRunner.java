@@ -4,10 +4,10 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
-import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -24,12 +24,18 @@ public final class QueryRunner {
     private final QueryBacklog backlog;
     private final BooleanSupplier stopped;
     private final LongSupplier appliedIndex;
+    private final QueryLoops.Share queryThreads;
+    private final Clock clock;
+
+    /** Null until the state machine prepares a query. */
+    private @Nullable ConcurrentQueries concurrent;
 
     QueryRunner(
             GroupId group,
             StateMachine machine,
             @Nullable DurableMachineState durable,
             Executor applyQueue,
+            QueryLoops.Share queryThreads,
             Clock clock,
             ApplyLoad load,
             BooleanSupplier stopped,
@@ -40,7 +46,11 @@ public final class QueryRunner {
         this.applyQueue = applyQueue;
         this.stopped = stopped;
         this.appliedIndex = appliedIndex;
-        this.backlog = new QueryBacklog(applyQueue, clock, load, this::queryNow);
+        this.queryThreads = queryThreads;
+        this.clock = clock;
+        this.backlog =
+                new QueryBacklog(
+                        applyQueue, clock, load, read -> queryNow(read, read.leaseCheck()));
     }
 
     /** Enqueues a query. It is skipped if the read completes first. */
@@ -50,7 +60,7 @@ public final class QueryRunner {
         }
     }
 
-    private void queryNow(PendingRead read) {
+    private void queryNow(PendingRead read, @Nullable LeaseCheck check) {
         if (stopped.getAsBoolean()) {
             read.fail(
                     new NotDone(
@@ -69,11 +79,16 @@ public final class QueryRunner {
         }
         try {
             Payload question = read.query;
+            PreparedQuery<Payload> prepared =
+                    question == null ? null : machine.prepareQuery(question);
+            if (prepared != null) {
+                submit(read, prepared, check);
+                return;
+            }
             Payload answer =
                     question == null
                             ? Payload.EMPTY
                             : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY);
-            LeaseCheck check = read.leaseCheck();
             if (check == null || check.passes()) {
                 read.complete(appliedIndex.getAsLong(), answer);
             } else {
@@ -83,15 +98,29 @@ public final class QueryRunner {
             if (read.isDone()) {
                 JvmErrors.rethrow(e); // the result may have been lost on its way to the future
             }
-            NotDone cause =
-                    new NotDone(
-                            NotDone.Reason.QUERY_FAILED,
-                            "the state machine of group "
-                                    + group
-                                    + " failed a query: "
-                                    + Throwables.text(e));
-            cause.initCause(e);
-            read.fail(cause);
+            read.fail(ApplyFaults.queryFailed(group, e));
+        }
+    }
+
+    /**
+     * The captured state fixes the result, so a lease need not last while the query runs or waits.
+     */
+    private void submit(
+            PendingRead read, PreparedQuery<Payload> prepared, @Nullable LeaseCheck check) {
+        if (concurrent == null) {
+            concurrent =
+                    new ConcurrentQueries(
+                            group,
+                            queryThreads,
+                            applyQueue,
+                            clock,
+                            waiting -> queryNow(waiting, null));
+        }
+        if (check == null || check.passes()) {
+            concurrent.submit(read, appliedIndex.getAsLong(), prepared);
+        } else {
+            concurrent.close(prepared);
+            check.otherwise().run();
         }
     }
 }

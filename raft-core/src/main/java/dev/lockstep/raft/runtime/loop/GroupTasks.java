@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.loop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Counts one group's tasks on a shared loop, so that a caller can wait for that group alone.
@@ -22,14 +23,19 @@ public final class GroupTasks implements Executor {
         synchronized (this) {
             unfinished++;
         }
-        loop.execute(
-                () -> {
-                    try {
-                        task.run();
-                    } finally {
-                        finished();
-                    }
-                });
+        try {
+            loop.execute(
+                    () -> {
+                        try {
+                            task.run();
+                        } finally {
+                            finished();
+                        }
+                    });
+        } catch (RejectedExecutionException e) {
+            finished();
+            throw e;
+        }
     }
 
     private void finished() {

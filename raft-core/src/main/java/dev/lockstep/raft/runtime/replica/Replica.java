@@ -193,6 +193,7 @@ public final class Replica implements SnapshotOwner {
                         machine,
                         durable,
                         handle.applyQueue(),
+                        handle.applyQueue().queryThreads(),
                         handle.applyQueue().load(),
                         handle.events(),
                         applyTracker::reached,

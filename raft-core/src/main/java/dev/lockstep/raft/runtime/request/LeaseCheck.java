@@ -4,8 +4,8 @@ import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.spi.Clock;
 
 /**
- * Rechecks a lease after the query has run and before its result is delivered, because the process
- * may have paused since the first check.
+ * Rechecks a lease after the query has run or captured its state, and before its result is
+ * delivered, because the process may have paused since the first check.
  *
  * @param otherwise retries the read through a quorum; called on the apply thread
  */

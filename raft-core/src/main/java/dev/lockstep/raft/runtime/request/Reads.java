@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * back that far.
  */
 public final class Reads {
+    private static final int MIN_SWEEP_SIZE = 256;
+
     private final TreeMap<Long, Request> requests = new TreeMap<>();
 
     /** Reads by the index that must be submitted to the applier before they run. */
@@ -36,6 +38,9 @@ public final class Reads {
      * stuck.
      */
     private final ArrayDeque<PendingRead> running = new ArrayDeque<>(1);
+
+    /** The size of {@link #running} at which all completed reads are removed from it. */
+    private int sweepSize = MIN_SWEEP_SIZE;
 
     private List<PendingRead> fresh = new ArrayList<>();
     private List<PendingRead> freshByLease = new ArrayList<>();
@@ -220,6 +225,11 @@ public final class Reads {
     public void running(PendingRead read) {
         while (!running.isEmpty() && running.peekFirst().isDone()) {
             running.removeFirst();
+        }
+        // A slow concurrent query must not keep the results of all later reads reachable.
+        if (running.size() >= sweepSize) {
+            running.removeIf(PendingRead::isDone);
+            sweepSize = Math.max(MIN_SWEEP_SIZE, 2 * running.size());
         }
         running.addLast(read);
         deadlineNanos = Math.min(deadlineNanos, read.deadlineNanos);

@@ -71,6 +71,7 @@ class ApplierTest {
                 new Noting(),
                 null,
                 loop::execute,
+                new QueryLoops(name -> loop, 1).share(),
                 new ApplyLoad(),
                 new EventFeed(new DetachedGroup(Runnable::run), (task, nanos) -> {}),
                 applied::add,

@@ -30,6 +30,7 @@ class ApplyLoopsTest {
                     return begun.get(begun.size() - 1);
                 },
                 count,
+                new QueryLoops(name -> new ManualLoop(), count),
                 new SuppliedClock(() -> nowNanos));
     }
 

@@ -6,12 +6,14 @@ import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.Note;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link WatchedStateMachine} for durable state machines. Each commit stores the index of its
@@ -88,6 +90,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     @Override
     public Payload query(Payload question) {
         return watched.query(question);
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return watched.prepareQuery(query);
     }
 
     @Override

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.diagnosis.Output;
@@ -11,6 +12,7 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 
 /** Checks a state machine's commands, results and events against those of the other replicas. */
 final class WatchedStateMachine implements StateMachine {
@@ -53,6 +55,11 @@ final class WatchedStateMachine implements StateMachine {
     @Override
     public Payload query(Payload question) {
         return machine.query(question);
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        return machine.prepareQuery(query);
     }
 
     @Override

@@ -300,9 +300,9 @@ public final class RaftCluster implements AutoCloseable {
 
     /**
      * Returns a function with which a state machine simulates slow work in {@code apply}, {@code
-     * query}, {@code snapshot}, {@code writeTo} or {@code restore}. It blocks the caller for the
-     * given duration, in virtual time in a simulated cluster, while the rest of the host keeps
-     * running. Obtain it before opening the group.
+     * query}, a prepared query, {@code snapshot}, {@code writeTo} or {@code restore}. It blocks the
+     * caller for the given duration, in virtual time in a simulated cluster, while the rest of the
+     * host keeps running. Obtain it before opening the group.
      */
     public Consumer<Duration> sleeper() {
         return environment.sleeper();

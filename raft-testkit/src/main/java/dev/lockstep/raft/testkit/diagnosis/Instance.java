@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import java.io.ByteArrayInputStream;
@@ -13,9 +14,11 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Calls one instance of the application's state machine and attributes exceptions to it. A durable
@@ -63,6 +66,28 @@ final class Instance implements StateMachine {
     @Override
     public Payload query(Payload query) {
         return call(() -> "query() of " + Values.show(query), () -> machine.query(query));
+    }
+
+    @Override
+    public @Nullable PreparedQuery<Payload> prepareQuery(Payload query) {
+        commit(); // a database's read view holds only committed data
+        Supplier<String> name = () -> "prepareQuery() of " + Values.show(query);
+        PreparedQuery<Payload> prepared =
+                call(name, () -> Optional.ofNullable(machine.prepareQuery(query))).orElse(null);
+        if (prepared == null) {
+            return null;
+        }
+        return new PreparedQuery<>() {
+            @Override
+            public Payload run() {
+                return call(() -> "the prepared query " + Values.show(query), prepared::run);
+            }
+
+            @Override
+            public void close() {
+                prepared.close();
+            }
+        };
     }
 
     @Override

@@ -30,7 +30,8 @@ public final class SimulatedLoop implements EventLoop {
         this.process = process;
         this.time = process.time();
         this.kind = name;
-        this.runsStateMachines = name.startsWith("apply") || name.startsWith("snapshot");
+        this.runsStateMachines =
+                name.startsWith("apply") || name.startsWith("query") || name.startsWith("snapshot");
     }
 
     @Override

@@ -116,9 +116,9 @@ public final class VirtualTime {
     }
 
     /**
-     * Blocks the calling apply or snapshot loop while virtual time advances and other loops run.
-     * Returns early if the loop is closed or its process is killed. The caller must not hold a lock
-     * that other loops need.
+     * Blocks the calling apply, query or snapshot loop while virtual time advances and other loops
+     * run. Returns early if the loop is closed or its process is killed. The caller must not hold a
+     * lock that other loops need.
      *
      * @throws IllegalArgumentException if {@code nanos} is negative
      * @throws IllegalStateException unless the caller {@linkplain #canSleep can sleep}

@@ -1,0 +1,143 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.Throwables;
+import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.PreparedQuery;
+import java.util.ArrayDeque;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Runs a group's prepared queries on the query threads. Results return through the apply queue, so
+ * callbacks run where those of other reads do. All state is confined to that queue.
+ *
+ * <p>A captured state may be large, so a read that exceeds the group's share of threads waits
+ * without one and is prepared again. That is safe at every read level, because it then sees a newer
+ * state. Reads are not retained here: the bytes of expired ones must not cause writes to be
+ * rejected while queries are stuck.
+ */
+final class ConcurrentQueries {
+    private static final Logger LOG = Loggers.of(ConcurrentQueries.class);
+
+    private static final int MAX_WAITING = 10_000;
+
+    private final GroupId group;
+    private final QueryLoops.Share threads;
+    private final Executor applyQueue;
+    private final Clock clock;
+    private final Consumer<PendingRead> prepareAgain;
+    private final CostEstimate cost = new CostEstimate();
+    private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
+    private int running;
+
+    ConcurrentQueries(
+            GroupId group,
+            QueryLoops.Share threads,
+            Executor applyQueue,
+            Clock clock,
+            Consumer<PendingRead> prepareAgain) {
+        this.group = group;
+        this.threads = threads;
+        this.applyQueue = applyQueue;
+        this.clock = clock;
+        this.prepareAgain = prepareAgain;
+    }
+
+    /** Takes ownership of a query that was prepared at the given index. */
+    void submit(PendingRead read, long index, PreparedQuery<Payload> query) {
+        if (running == threads.limit()) {
+            close(query);
+            enqueue(read);
+            return;
+        }
+        try {
+            threads.tasks().execute(() -> run(read, index, query));
+        } catch (RuntimeException | Error e) {
+            close(query);
+            throw e;
+        }
+        running++;
+    }
+
+    private void enqueue(PendingRead read) {
+        while (!waiting.isEmpty() && waiting.getFirst().isDone()) {
+            waiting.removeFirst();
+        }
+        long now = clock.nanoTime();
+        long waitNanos = waitNanos(now);
+        if (waiting.size() == MAX_WAITING || waitNanos + waitNanos / 4 > read.deadlineNanos - now) {
+            read.fail(rejection(read, now));
+        } else {
+            waiting.addLast(read);
+        }
+    }
+
+    private long waitNanos(long nowNanos) {
+        return (waiting.size() / threads.limit() + 1L) * cost.nanos(nowNanos);
+    }
+
+    private Overloaded rejection(PendingRead read, long nowNanos) {
+        long waitNanos = waitNanos(nowNanos);
+        return QueryBacklog.overloaded(read, waitNanos == 0 ? Long.MAX_VALUE : waitNanos);
+    }
+
+    /** Runs on a query thread. */
+    private void run(PendingRead read, long index, PreparedQuery<Payload> query) {
+        long startNanos = clock.nanoTime();
+        Payload result = read.isDone() ? null : evaluate(read, query);
+        long nanos = clock.nanoTime() - startNanos;
+        close(query);
+        applyQueue.execute(
+                () -> {
+                    running--;
+                    startWaiting();
+                    if (result != null) {
+                        cost.record(nanos, clock.nanoTime());
+                        read.complete(index, result);
+                    }
+                });
+    }
+
+    /** Returns the result, or null after failing the read. */
+    private @Nullable Payload evaluate(PendingRead read, PreparedQuery<Payload> query) {
+        try {
+            return Objects.requireNonNullElse(query.run(), Payload.EMPTY);
+        } catch (Throwable e) {
+            read.fail(ApplyFaults.queryFailed(group, e));
+            return null;
+        }
+    }
+
+    private void startWaiting() {
+        while (running < threads.limit() && !waiting.isEmpty()) {
+            PendingRead read = waiting.removeFirst();
+            if (read.isDone()) {
+                continue;
+            }
+            long now = clock.nanoTime();
+            long costNanos = cost.nanos(now);
+            if (costNanos + costNanos / 4 > read.deadlineNanos - now) {
+                read.fail(rejection(read, now));
+            } else {
+                prepareAgain.accept(read);
+            }
+        }
+    }
+
+    /** Releases a query's captured state. Thread-safe. */
+    void close(PreparedQuery<Payload> query) {
+        try {
+            query.close();
+        } catch (Throwable e) {
+            Throwables.log(LOG, "{}: a prepared query failed to release its resources", group, e);
+        }
+    }
+}
