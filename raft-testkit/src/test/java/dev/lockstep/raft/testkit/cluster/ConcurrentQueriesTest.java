@@ -55,7 +55,8 @@ class ConcurrentQueriesTest {
     @Tag("slow")
     void blockedThreadsDelayOnlyTheirOwnReads() {
         cluster = RaftCluster.real(1);
-        cluster.options(RaftOptions.defaults().with().proposalTimeout(Duration.ofMinutes(2)).build());
+        cluster.options(
+                RaftOptions.defaults().with().proposalTimeout(Duration.ofMinutes(2)).build());
         RaftGroup group = cluster.open("sum", Sum::new).onLeader();
         List<CompletableFuture<Payload>> blocked = reads(group, 2, "latch");
         cluster.waitUntil("both queries run", () -> started.get() == 2);
