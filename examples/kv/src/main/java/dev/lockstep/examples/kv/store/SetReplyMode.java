@@ -11,6 +11,8 @@ public enum SetReplyMode {
     /** 1, or 0 if the condition was not met. */
     COUNT(2);
 
+    private static final SetReplyMode[] ALL = values();
+
     private final int code;
 
     SetReplyMode(int code) {
@@ -22,7 +24,7 @@ public enum SetReplyMode {
     }
 
     static SetReplyMode ofCode(int code) {
-        for (SetReplyMode each : values()) {
+        for (SetReplyMode each : ALL) {
             if (each.code == code) {
                 return each;
             }

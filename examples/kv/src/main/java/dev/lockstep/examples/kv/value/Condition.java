@@ -8,6 +8,8 @@ public enum Condition {
     IF_ABSENT(1),
     IF_PRESENT(2);
 
+    private static final Condition[] ALL = values();
+
     private final int code;
 
     Condition(int code) {
@@ -23,7 +25,7 @@ public enum Condition {
     }
 
     public static Condition ofCode(int code) {
-        for (Condition each : values()) {
+        for (Condition each : ALL) {
             if (each.code == code) {
                 return each;
             }

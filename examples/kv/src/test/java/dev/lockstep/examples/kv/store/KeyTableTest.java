@@ -17,7 +17,7 @@ class KeyTableTest {
 
     @ParameterizedTest(name = "{0} keys per page, {1} distinct hashes")
     @CsvSource({"2,150", "4,1", "4,10", "16,40", "16,150"})
-    void behavesLikeATreeMapWhileGrowingAndShrinking(int pageKeys, int hashes) {
+    void matchesATreeMapWhileGrowingAndShrinking(int pageKeys, int hashes) {
         Random random = new Random(1);
         KeyTable table = new KeyTable(pageKeys);
         TreeMap<Key, StoredValue> model = new TreeMap<>();
