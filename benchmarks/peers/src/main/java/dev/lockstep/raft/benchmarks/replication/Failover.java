@@ -18,21 +18,45 @@ import java.util.concurrent.TimeUnit;
 record Failover(Launcher launcher, Report report, Duration warmUp) {
     private static final Cell CELL = new Cell(Suite.FAILOVER, Load.writes(16));
 
-    void run(Product product, int round) throws InterruptedException {
-        Sample sample;
-        try (Cluster cluster = new Cluster()) {
-            Cluster.run(
-                    cluster.start(launcher, product, CELL.suite().topology()), CELL.load(), warmUp);
-            sample = Sample.measured(round, Map.of(Metric.DOWNTIME, (double) killLeader(cluster)));
-        } catch (IOException e) {
-            sample = Sample.failed(round, e);
+    /** Records one sample per kill. After a failure, the remaining kills use a new cluster. */
+    void run(Product product, int round, int kills) throws InterruptedException {
+        // Aeron refuses to restart until its mark files are 10 s old.
+        boolean restarts = product != Product.AERON;
+        int remaining = kills;
+        while (remaining > 0) {
+            try (Cluster cluster = new Cluster()) {
+                Cluster.run(
+                        cluster.start(launcher, product, CELL.suite().topology()),
+                        CELL.load(),
+                        warmUp);
+                while (true) {
+                    cluster.awaitConvergence();
+                    ChildJvm leader = cluster.awaitLeader();
+                    double millis = (double) kill(leader, cluster);
+                    add(product, Sample.measured(round, Map.of(Metric.DOWNTIME, millis)));
+                    remaining--;
+                    if (remaining == 0 || !restarts) {
+                        break;
+                    }
+                    cluster.restart(leader);
+                }
+            } catch (IOException e) {
+                add(product, Sample.failed(round, e));
+                remaining--;
+            }
         }
+    }
+
+    void run(Product product, int round) throws InterruptedException {
+        run(product, round, 1);
+    }
+
+    private void add(Product product, Sample sample) {
         report.add(CELL.scenario(), product.toString(), sample);
     }
 
-    private static long killLeader(Cluster cluster) throws IOException, InterruptedException {
-        cluster.awaitConvergence();
-        ChildJvm leader = cluster.awaitLeader();
+    private static long kill(ChildJvm leader, Cluster cluster)
+            throws IOException, InterruptedException {
         List<ChildJvm> followers = new ArrayList<>(cluster.nodes());
         followers.remove(leader);
         for (ChildJvm follower : followers) {
@@ -41,7 +65,7 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
         leader.send(
                 new Worker.Request(Worker.Action.RUN, CELL.load(), TimeUnit.MINUTES.toMillis(1)));
         // Random, so that kills do not line up with heartbeats.
-        Thread.sleep(ThreadLocalRandom.current().nextLong(500, 1_000));
+        Thread.sleep(ThreadLocalRandom.current().nextLong(300, 500));
         leader.checkAlive();
         List<ProcessHandle> processes = leader.processes();
         long killedMillis = System.currentTimeMillis();
