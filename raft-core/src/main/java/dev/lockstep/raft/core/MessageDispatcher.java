@@ -41,9 +41,7 @@ final class MessageDispatcher {
         if (from.equals(state.env.self())) {
             return;
         }
-        if (from.equals(state.knownLeader.replica())) {
-            state.knownLeader.hint().heard();
-        }
+        state.knownLeader.hint().heard(from);
         if (message instanceof FoundingState theirs) {
             if (!state.duplicates.haltIfDuplicate(from, theirs)) {
                 roles.current().onFoundingState(from, theirs);
@@ -61,7 +59,9 @@ final class MessageDispatcher {
         } else if (message instanceof EntryCopy copy) {
             state.repair.onCopy(copy);
         } else if (message instanceof RequestPreVote request) {
-            state.votes(roles).onRequestPreVote(from, request);
+            if (state.votes(roles).onRequestPreVote(from, request)) {
+                roles.current().onPreVoteGranted(from, request.last());
+            }
         } else if (message instanceof RequestVote request
                 && request.term() >= state.terms.current()) {
             if (state.votes(roles).onRequestVote(from, request)) {

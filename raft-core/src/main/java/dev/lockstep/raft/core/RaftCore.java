@@ -164,6 +164,8 @@ public final class RaftCore {
         } else if (event instanceof Event.Disconnected disconnected) {
             state.env.disconnected(disconnected.peer());
             roles.current().onDisconnected(disconnected.peer());
+        } else if (event instanceof Event.NotListening closed) {
+            roles.current().onNotListening(closed.peer());
         } else if (event instanceof Event.Suspected suspected) {
             roles.current().onSuspected(suspected.host());
         } else if (event instanceof Event.Hashed hashed) {

@@ -1,9 +1,11 @@
 package dev.lockstep.raft.quorum;
 
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +32,20 @@ public final class VoteTally {
         if (membership.isVoter(voter)) {
             votes.putIfAbsent(voter, granted);
         }
+    }
+
+    public boolean hasRefusal() {
+        return votes.containsValue(false);
+    }
+
+    /** Returns whether a quorum is possible if only voters on the given hosts still respond. */
+    public boolean canWinWith(Predicate<NodeId> hosts) {
+        VoteTally best = new VoteTally(membership);
+        best.votes.putAll(votes);
+        for (ReplicaId replica : membership.replicas()) {
+            best.record(replica, hosts.test(replica.node()));
+        }
+        return best.result() == Result.WON;
     }
 
     public Result result() {

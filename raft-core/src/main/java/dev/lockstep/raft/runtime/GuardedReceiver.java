@@ -60,6 +60,17 @@ record GuardedReceiver(Transport.Receiver delegate, FailStop failStop)
     }
 
     @Override
+    public void notListening(NodeId peer) {
+        try {
+            if (!failStop.hasFailed()) {
+                delegate.notListening(peer);
+            }
+        } catch (VirtualMachineError | LinkageError e) {
+            failed(e);
+        }
+    }
+
+    @Override
     public void disconnected(NodeId peer) {
         try {
             if (!failStop.hasFailed()) {

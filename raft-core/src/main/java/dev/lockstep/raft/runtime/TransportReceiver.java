@@ -108,6 +108,11 @@ final class TransportReceiver implements Transport.Receiver {
     }
 
     @Override
+    public void notListening(NodeId peer) {
+        loops.all().forEach(each -> each.post(() -> each.replicas().notListening(peer)));
+    }
+
+    @Override
     public void disconnected(NodeId peer) {
         LOG.debug("Disconnected from {}", peer);
         loops.first().post(() -> failureDetector.disconnected(peer));

@@ -110,6 +110,13 @@ public interface Transport extends AutoCloseable {
         void disconnected(NodeId peer);
 
         /**
+         * Signals that a reconnect soon after {@link #disconnected} found the peer's port closed.
+         * Optional: it lets followers of that peer start an election without waiting a heartbeat
+         * interval for the connection to return.
+         */
+        default void notListening(NodeId peer) {}
+
+        /**
          * Signals that either side refused a connection.
          *
          * @param peer the peer, or {@code null} if it was not identified

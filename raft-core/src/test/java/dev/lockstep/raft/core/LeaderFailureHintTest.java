@@ -18,6 +18,7 @@ import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.message.SleepReply;
+import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.Role;
 import org.junit.jupiter.api.Test;
@@ -78,14 +79,91 @@ class LeaderFailureHintTest {
     }
 
     @Test
-    void anyMessageFromTheLeaderEndsTheHint() {
+    void continuingHeartbeatsCancelTheHint() {
         CoreProbe probe = following();
         lose(probe, 2);
-        probe.passTime(HEARTBEAT_NANOS / 2);
-        probe.receive(2, new Heartbeat(4, 0, 0));
-        probe.passTime(2 * HEARTBEAT_NANOS);
-        assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
+        for (int i = 0; i < 6; i++) {
+            probe.receive(2, new Heartbeat(4, 0, 0));
+            probe.passTime(HEARTBEAT_NANOS * 3 / 2);
+            assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
+        }
+        probe.passTime(ELECTION_NANOS / 2);
         assertThat(grants(probe)).isFalse();
+    }
+
+    @Test
+    void messageThatArrivesAfterTheBreakOnlyDelaysTheCampaign() {
+        CoreProbe probe = following();
+        lose(probe, 2);
+        probe.receive(2, new Heartbeat(4, 0, 0));
+        probe.passTime(2 * HEARTBEAT_NANOS - 1);
+        assertThat(grants(probe)).isFalse();
+        probe.passTime(HEARTBEAT_NANOS / 2);
+        assertThat(probe.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+    }
+
+    @Test
+    void closedPortActivatesOnlyAHintAboutThatHost() {
+        CoreProbe probe = following();
+        probe.event(new Event.NotListening(id(2).node()));
+        lose(probe, 2);
+        probe.event(new Event.NotListening(id(3).node()));
+        assertThat(grants(probe)).isFalse();
+        probe.event(new Event.NotListening(id(2).node()));
+        assertThat(grants(probe)).isTrue();
+    }
+
+    private static CoreProbe campaigningEarly() {
+        CoreProbe probe = following();
+        lose(probe, 2);
+        probe.event(new Event.NotListening(id(2).node()));
+        probe.passTime(HEARTBEAT_NANOS / 2);
+        assertThat(probe.sent(RequestPreVote.class)).hasSize(2);
+        return probe;
+    }
+
+    @Test
+    void refusedPreVoteIsRetriedWithBackoffForOneElectionTimeout() {
+        CoreProbe probe = campaigningEarly();
+        int retries = 0;
+        for (long end = probe.now() + ELECTION_NANOS; probe.now() < end; retries++) {
+            probe.receive(3, new PreVoteReply(4, false, id(2).node(), true));
+            probe.passTime(probe.core.deadlineNanos() - probe.now());
+        }
+        assertThat(retries).isBetween(5, 9);
+        probe.receive(3, new PreVoteReply(4, false, id(2).node(), true));
+        assertThat(probe.core.deadlineNanos() - probe.now()).isGreaterThanOrEqualTo(ELECTION_NANOS);
+        assertThat(probe.core.term()).isEqualTo(4);
+    }
+
+    @Test
+    void splitVoteIsRetriedEarlyButASlowVoteIsNot() {
+        CoreProbe probe = campaigningEarly();
+        probe.receive(3, new PreVoteReply(5, true));
+        probe.syncAll();
+        assertThat(probe.core.deadlineNanos() - probe.now()).isGreaterThanOrEqualTo(ELECTION_NANOS);
+        probe.receive(3, new VoteReply(5, false));
+        probe.passTime(2 * HEARTBEAT_NANOS);
+        assertThat(probe.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+    }
+
+    @Test
+    void preCandidateWithdrawsForALongerLogAndReturnsIfNoLeaderEmerges() {
+        CoreProbe probe = campaigningEarly();
+        assertThat(grants(probe)).isTrue();
+        probe.receive(3, new PreVoteReply(5, true));
+        assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
+        probe.passTime(2 * HEARTBEAT_NANOS);
+        assertThat(probe.core.role()).isEqualTo(Role.PRE_CANDIDATE);
+    }
+
+    @Test
+    void failureOfTheNextLeaderIsNotRateLimited() {
+        CoreProbe probe = campaigningEarly();
+        probe.receive(3, new Heartbeat(5, 0, 0));
+        lose(probe, 3);
+        probe.passTime(2 * HEARTBEAT_NANOS);
+        assertThat(probe.core.role()).isEqualTo(Role.PRE_CANDIDATE);
     }
 
     @Test
@@ -117,7 +195,6 @@ class LeaderFailureHintTest {
         probe.passTime(2 * HEARTBEAT_NANOS);
         probe.receive(2, new PreVoteReply(4, false));
         probe.receive(3, new PreVoteReply(4, false, id(2).node(), true));
-        assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
         probe.receive(2, new Heartbeat(4, 0, 0));
         lose(probe, 2);
         probe.passTime(3 * HEARTBEAT_NANOS);
@@ -133,6 +210,7 @@ class LeaderFailureHintTest {
         probe.syncAll();
         probe.receive(2, new Heartbeat(4, 0, 1));
         lose(probe, 2);
+        probe.event(new Event.NotListening(id(2).node()));
         probe.passTime(3 * HEARTBEAT_NANOS);
         assertThat(probe.core.role()).isEqualTo(Role.FOLLOWER);
         assertThat(grants(probe)).isFalse();

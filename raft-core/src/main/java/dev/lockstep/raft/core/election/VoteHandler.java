@@ -54,7 +54,7 @@ public final class VoteHandler {
     }
 
     /** Reports whether this replica would grant its vote, without changing term or vote (§9.6). */
-    public void onRequestPreVote(ReplicaId from, RequestPreVote request) {
+    public boolean onRequestPreVote(ReplicaId from, RequestPreVote request) {
         // A replica that never learned of its removal campaigns. Record it so it can be added
         // again.
         if (!configurations.membership().contains(from)) {
@@ -67,6 +67,7 @@ public final class VoteHandler {
         } else if (terms.current() > 0) {
             outbox.send(from, refusal());
         }
+        return granted;
     }
 
     private PreVoteReply refusal() {

@@ -52,6 +52,9 @@ public sealed interface Event {
     /** The connection to the host broke unexpectedly. */
     record Disconnected(NodeId peer) implements Event {}
 
+    /** A reconnect found the host's port closed, so its process has probably exited. */
+    record NotListening(NodeId peer) implements Event {}
+
     /**
      * The host is silent, has restarted or reports that it does not lead this group. A quiescent
      * follower of that host wakes.

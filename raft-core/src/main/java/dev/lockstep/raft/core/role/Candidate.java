@@ -2,6 +2,8 @@ package dev.lockstep.raft.core.role;
 
 import dev.lockstep.raft.core.election.ElectionTimer;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.LeaderFailureHint;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
@@ -39,12 +41,19 @@ public final class Candidate extends RoleState {
     /** The remaining number of retries with a short timeout. */
     private final int fastRetries;
 
+    /** Whether this campaign follows a failure hint, so that others probably campaign too. */
+    private final boolean early;
+
+    /** When an early campaign starts again after a refusal. */
+    private long retryNanos = Environment.NO_DEADLINE;
+
     private Candidate(
             RaftState state, RoleManager roles, boolean preVote, boolean transfer, int hurries) {
         super(state, roles);
         assert !state.env.self().isWitness() : state.env.self() + " campaigns";
         this.fastRetries = hurries;
         this.preVote = preVote;
+        this.early = state.knownLeader.hint().mayCampaignEarly();
         this.transfer = transfer;
         this.tally = new VoteTally(state.configurations.membership());
         this.timer = new ElectionTimer(state.env, state.disk);
@@ -84,7 +93,7 @@ public final class Candidate extends RoleState {
 
     @Override
     public long deadlineNanos() {
-        return timer.deadlineNanos();
+        return Math.min(timer.deadlineNanos(), retryNanos);
     }
 
     @Override
@@ -113,6 +122,21 @@ public final class Candidate extends RoleState {
     @Override
     public void onDeadline() {
         roles.become(new Candidate(state, roles, true, false, Math.max(0, fastRetries - 1)));
+    }
+
+    /** Of two early pre-candidates, one withdraws. Otherwise both would win and split the vote. */
+    @Override
+    public void onPreVoteGranted(ReplicaId candidate, LogPosition last) {
+        if (early && preVote && yieldsTo(candidate, last)) {
+            roles.becomeFollower(state.terms.current());
+        }
+    }
+
+    private boolean yieldsTo(ReplicaId rival, LogPosition last) {
+        // The order of equal logs alternates, so that no host wins the ties of all groups.
+        boolean lowerWins = last.index() % 2 == 0;
+        return last.compareTo(state.disk.writableLast()) > 0
+                || (rival.compareTo(state.env.self()) < 0) == lowerWins;
     }
 
     @Override
@@ -168,9 +192,27 @@ public final class Candidate extends RoleState {
                     startElection(state, roles, false);
                 }
             }
-            case LOST -> roles.becomeFollower(state.terms.current());
-            case PENDING -> {}
+            case LOST -> {
+                if (!scheduleRetry()) {
+                    roles.becomeFollower(state.terms.current());
+                }
+            }
+            case PENDING -> {
+                // Only refusals cause a retry, so slow votes are never abandoned.
+                if (tally.hasRefusal() && (preVote || !tally.canWinWith(state.env::isReachable))) {
+                    scheduleRetry();
+                }
+            }
         }
+    }
+
+    /** Schedules the next round of an early campaign, and returns whether there will be one. */
+    private boolean scheduleRetry() {
+        if (retryNanos == Environment.NO_DEADLINE) {
+            LeaderFailureHint hint = state.knownLeader.hint();
+            retryNanos = preVote ? hint.drawRetryNanos() : hint.drawDeferredNanos();
+        }
+        return retryNanos != Environment.NO_DEADLINE;
     }
 
     private void toVoters(Message request) {

@@ -43,8 +43,8 @@ public final class Follower extends RoleState {
     private final NonMemberAnnouncer announcer;
     private final AppendHandler appends;
 
-    /** The timer for an early campaign after the connection to the leader broke, or null. */
-    private @Nullable ElectionTimer hinted;
+    /** When to campaign early because the connection to the leader broke. */
+    private long earlyCampaignNanos = Environment.NO_DEADLINE;
 
     /**
      * Whether this replica starts the group's first election, for which others may not be ready.
@@ -94,11 +94,12 @@ public final class Follower extends RoleState {
         }
         long next = Math.min(timer.deadlineNanos(), announcer.deadlineNanos());
         next = Math.min(next, state.repair.deadlineNanos());
-        return hinted == null ? next : Math.min(next, hinted.deadlineNanos());
+        return Math.min(next, earlyCampaignNanos);
     }
 
     @Override
     public void onEnter() {
+        earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
         Membership membership = state.configurations.membership();
         if (!membership.isJoint() && membership.voters().equals(List.of(state.env.self()))) {
             timer.expedite(); // the sole voter has no other leader to wait for
@@ -115,10 +116,15 @@ public final class Follower extends RoleState {
 
     @Override
     public void onDisconnected(NodeId peer) {
-        if (state.knownLeader.hint().disconnected(peer)
-                && state.knownLeader.hint().mayCampaignEarly()) {
-            hinted = new ElectionTimer(state.env, state.disk);
-            hinted.postpone(state.knownLeader.hint().activeNanos());
+        if (state.knownLeader.hint().disconnected(peer)) {
+            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+        }
+    }
+
+    @Override
+    public void onNotListening(NodeId peer) {
+        if (state.knownLeader.hint().notListening(peer)) {
+            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
         }
     }
 
@@ -135,11 +141,11 @@ public final class Follower extends RoleState {
         if (state.repair.deadlineNanos() <= state.env.now()) {
             state.repair.requestCopies();
         }
-        if (hinted != null && hinted.deadlineNanos() <= state.env.now()) {
-            hinted = null;
-            if (state.knownLeader.hint().isActive()
-                    && !state.promises.isActive()
-                    && !state.corrupt.exist()) {
+        if (earlyCampaignNanos <= state.env.now()) {
+            earlyCampaignNanos = Environment.NO_DEADLINE;
+            if (!state.knownLeader.hint().isActive()) {
+                earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+            } else if (!state.promises.isActive() && !state.corrupt.exist()) {
                 state.knownLeader.hint().campaignedEarly();
                 campaign();
                 return;
@@ -207,7 +213,15 @@ public final class Follower extends RoleState {
     }
 
     @Override
+    public void onPreVoteGranted(ReplicaId candidate, LogPosition last) {
+        if (earlyCampaignNanos != Environment.NO_DEADLINE) {
+            earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
+        }
+    }
+
+    @Override
     public void onVoteGranted() {
+        earlyCampaignNanos = Environment.NO_DEADLINE; // after a split vote, the candidates retry
         timer.restart();
     }
 
@@ -321,6 +335,9 @@ public final class Follower extends RoleState {
         }
         hear(from);
         quiescent = from.equals(state.knownLeader.replica()) && canQuiesce(request.last());
+        if (quiescent) {
+            state.knownLeader.hint().cancel(); // silence is now expected
+        }
         state.outbox.send(
                 from, new SleepReply(state.terms.current(), request.attempt(), quiescent));
     }
@@ -386,7 +403,7 @@ public final class Follower extends RoleState {
         yielded = false;
         if (state.knownLeader.heard(from)) {
             timer.restart();
-            hinted = null;
+            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
         }
     }
 

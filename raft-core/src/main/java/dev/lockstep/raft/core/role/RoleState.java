@@ -9,6 +9,7 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -147,6 +148,8 @@ public abstract sealed class RoleState permits BootstrapRole, Follower, Candidat
 
     public void onDisconnected(NodeId peer) {}
 
+    public void onNotListening(NodeId peer) {}
+
     public void onDurable() {}
 
     /** Called when the acknowledgeable part of the log changed, after a repair or a full disk. */
@@ -156,6 +159,9 @@ public abstract sealed class RoleState permits BootstrapRole, Follower, Candidat
     public boolean awaitsDisk() {
         return true;
     }
+
+    /** Called after granting a pre-vote to a candidate whose log ends at {@code last}. */
+    public void onPreVoteGranted(ReplicaId candidate, LogPosition last) {}
 
     public void onVoteGranted() {}
 

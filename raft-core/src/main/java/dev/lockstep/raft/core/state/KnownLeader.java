@@ -60,6 +60,7 @@ public final class KnownLeader {
         if (!from.equals(replica)) {
             replica = from;
             cutOff = false;
+            hint.leaderKnown();
             transitions.announceRole();
         }
         return true;
@@ -108,6 +109,9 @@ public final class KnownLeader {
     /** Sets the leader to this replica or null in a role transition, which the caller announces. */
     public void becomes(@Nullable ReplicaId self) {
         replica = self;
+        if (self != null) {
+            hint.leaderKnown();
+        }
     }
 
     public void newTerm() {

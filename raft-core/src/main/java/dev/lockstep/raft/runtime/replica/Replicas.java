@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -109,6 +110,17 @@ public final class Replicas {
         for (Replica replica : byKey.values()) {
             if (replica.quiescence().needsEvent(peer, connected)) {
                 replica.turn().add(() -> replica.quiescence().connectionChanged(peer, connected));
+            }
+        }
+    }
+
+    /** Reports a peer's closed port to the replicas that follow it and are not quiescent. */
+    public void notListening(NodeId peer) {
+        Event event = new Event.NotListening(peer);
+        for (Replica replica : byKey.values()) {
+            ReplicaId leader = replica.core.leader();
+            if (leader != null && leader.node().equals(peer) && !replica.core.isAsleep()) {
+                replica.turn().add(() -> replica.step(event));
             }
         }
     }

@@ -126,6 +126,11 @@ final class SeverableTransport implements Transport {
         }
 
         @Override
+        public void notListening(NodeId peer) {
+            host.notListening(peer);
+        }
+
+        @Override
         public void disconnected(NodeId peer) {
             if (connected.remove(peer)) {
                 host.disconnected(peer);

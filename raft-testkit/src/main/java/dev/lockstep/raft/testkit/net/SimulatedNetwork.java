@@ -31,6 +31,7 @@ public final class SimulatedNetwork {
     private static final long MAX_KEEPALIVE_NANOS = 3_000 * MILLI;
     private static final long MAX_REDIAL_NANOS = 300 * MILLI;
     private static final long MAX_RESET_NANOS = 2 * MILLI;
+    private static final long MIN_BACKOFF_NANOS = 25 * MILLI;
 
     /**
      * Limits on messages in flight per link and lane. The non-control limit is low to exercise
@@ -231,6 +232,20 @@ public final class SimulatedNetwork {
             boolean lost = wire(new Link(transport.node(), other.node())).isCut();
             long delay = random.nextLong(lost ? MAX_KEEPALIVE_NANOS : MAX_RESET_NANOS);
             time.after(delay, "reset", () -> other.disconnectedFrom(transport));
+            long backoff = MIN_BACKOFF_NANOS + random.nextLong(MIN_BACKOFF_NANOS);
+            Runnable redial = () -> reportClosedPort(other, transport.node());
+            time.after(delay + MAX_RESET_NANOS, "redial", redial);
+            time.after(delay + backoff, "redial", redial);
+        }
+    }
+
+    private void reportClosedPort(SimulatedTransport dialer, NodeId peer) {
+        Link link = new Link(dialer.node(), peer);
+        if (started.get(dialer.node()) == dialer
+                && !started.containsKey(peer)
+                && !wire(link).isCut()
+                && !wire(link.back()).isCut()) {
+            dialer.notListening(peer);
         }
     }
 

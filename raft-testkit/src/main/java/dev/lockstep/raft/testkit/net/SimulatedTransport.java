@@ -167,6 +167,10 @@ public final class SimulatedTransport implements Transport {
         }
     }
 
+    void notListening(NodeId peer) {
+        call(to -> to.notListening(peer));
+    }
+
     void disconnected(NodeId peer) {
         ThrottledConnection lost = throttled.remove(peer);
         if (lost != null) {

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * @param maxQueuedLogBytes the per-peer queue limit for entries, forwarded proposals and their
  *     results. Default: 32 MiB
  * @param maxQueuedSnapshotBytes the per-peer queue limit for snapshot chunks. Default: 8 MiB
- * @param minBackoff the delay before the first reconnect. It doubles with each retry, and jitter
- *     shortens each delay by up to half. Default: 50 ms
+ * @param minBackoff the first delay between connection attempts. A stable connection that breaks is
+ *     first retried at once. The delay doubles with each retry, and jitter shortens each delay by
+ *     up to half. Default: 50 ms
  * @param maxBackoff the longest delay before a reconnect, at least {@code minBackoff}. Default: 2 s
  * @param keepaliveInterval the time between pings. Default: 2 s
  * @param keepaliveTimeout how long a peer may fail to respond or read before the transport

@@ -136,6 +136,17 @@ class NettyTransportTest extends LeakChecked {
     }
 
     @Test
+    void closedPortOfALostPeerIsReported() throws IOException {
+        TestHost n1 = net.start("n1");
+        TestHost n2 = net.start("n2");
+        n1.awaitEvent("connected n2");
+        assertThat(n1.notListening).isEmpty();
+        n2.close();
+        await("a report of the closed port").until(() -> n1.notListening.contains(n2.node));
+        assertThat(n1.events).contains("disconnected n2");
+    }
+
+    @Test
     void aRestartedPeerIsConnectedAgain() throws IOException {
         TestHost n1 = net.start("n1");
         TestHost n2 = net.start("n2");
@@ -434,9 +445,9 @@ class NettyTransportTest extends LeakChecked {
             for (int times = 1; times <= 6; times++) {
                 RawPeer.answer(server, Samples.identity("n2", 1)).close();
             }
-            // 20, 40, 80, 160, 320 and 640 ms, less a half at the most.
+            // At least 0, 20, 40, 80, 160 and 320 ms, less jitter of up to half.
             assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                    .isGreaterThanOrEqualTo(Duration.ofMillis(630));
+                    .isGreaterThanOrEqualTo(Duration.ofMillis(310));
             n1.awaitEvents("connected n2", 7);
         }
     }

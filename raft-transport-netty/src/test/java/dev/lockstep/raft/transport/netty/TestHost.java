@@ -24,6 +24,7 @@ public final class TestHost implements Transport.Receiver {
     public final List<String> events = new CopyOnWriteArrayList<>();
 
     public final List<Fault> refusals = new CopyOnWriteArrayList<>();
+    final List<NodeId> notListening = new CopyOnWriteArrayList<>();
     final List<String> threads = new CopyOnWriteArrayList<>();
     volatile Consumer<Envelope> onReceived = envelope -> {};
 
@@ -119,6 +120,11 @@ public final class TestHost implements Transport.Receiver {
     @Override
     public void disconnected(NodeId peer) {
         events.add("disconnected " + peer);
+    }
+
+    @Override
+    public void notListening(NodeId peer) {
+        notListening.add(peer);
     }
 
     @Override

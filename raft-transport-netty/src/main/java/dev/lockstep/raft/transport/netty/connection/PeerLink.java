@@ -14,7 +14,9 @@ import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
+import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -37,6 +39,9 @@ final class PeerLink implements OutboundConnection.Listener {
 
     /** The number of distinct failure reasons to log per outage. */
     private static final int MAX_LOGGED_FAILURES = 8;
+
+    /** The reports of a closed port per outage. Later ones would not speed up an election. */
+    private static final int MAX_CLOSED_PORT_REPORTS = 4;
 
     private static final String LOOKUP_PENDING = "the address lookup has not completed";
 
@@ -62,6 +67,7 @@ final class PeerLink implements OutboundConnection.Listener {
 
     private long establishedNanos;
     private long backoffNanos;
+    private int closedPortReports;
 
     /** Whether the last connection closed within {@code maxBackoff} of its handshake. */
     private boolean shortLived;
@@ -272,11 +278,7 @@ final class PeerLink implements OutboundConnection.Listener {
                                         .closeFuture()
                                         .addListener(closed -> whenClosed.run());
                             } else { // without a socket, Netty calls this on its global executor
-                                host.onLoop(
-                                        () ->
-                                                failed(
-                                                        String.valueOf(
-                                                                connecting.cause().getMessage())));
+                                host.onLoop(() -> connectFailed(where, connecting.cause()));
                             }
                         });
         connecting.addListener(done -> whenDone.run());
@@ -288,6 +290,7 @@ final class PeerLink implements OutboundConnection.Listener {
         candidates.onConnected();
         lateLookupResult = null;
         loggedFailures.clear();
+        closedPortReports = 0;
         establishedNanos = System.nanoTime();
         if (dialled != null && dialledAt != null) {
             lastKnown = new KnownAddress(dialled, dialledAt);
@@ -376,11 +379,16 @@ final class PeerLink implements OutboundConnection.Listener {
             boolean again = shortLived;
             long livedNanos = System.nanoTime() - establishedNanos;
             shortLived = livedNanos < host.options.maxBackoff().toNanos();
-            if (!again || !shortLived) {
+            boolean flapping = again && shortLived;
+            if (!flapping) {
                 backoffNanos = host.options.minBackoff().toNanos();
             }
             LOG.info("{}: lost the connection to {}", host.self.node(), dialled);
             host.receiver.disconnected(peer);
+            if (!flapping && livedNanos >= backoffNanos && !isClosed()) {
+                dial(); // at once, because the result tells a crash from a network blip
+                return;
+            }
         } else if (!isClosed() && reachedSelf) {
             logFailure("this guessed address leads back to this host");
         } else if (!isClosed() && !connection.isRefused()) {
@@ -390,6 +398,20 @@ final class PeerLink implements OutboundConnection.Listener {
         if (!isClosed()) {
             dialLater();
         }
+    }
+
+    private void connectFailed(InetSocketAddress where, Throwable cause) {
+        boolean portClosed =
+                cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
+        if (portClosed
+                && !isClosed()
+                && lastKnown != null
+                && lastKnown.at.equals(where)
+                && closedPortReports < MAX_CLOSED_PORT_REPORTS) {
+            closedPortReports++;
+            host.receiver.notListening(peer);
+        }
+        failed(String.valueOf(cause.getMessage()));
     }
 
     private void failed(String reason) {
