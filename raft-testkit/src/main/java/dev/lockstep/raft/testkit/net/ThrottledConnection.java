@@ -69,6 +69,9 @@ final class ThrottledConnection {
     void send(Lane lane, long bytes, Runnable onTransmitted) {
         Data message = new Data(lane, bytes, onTransmitted);
         if (lane == Lane.CONTROL) {
+            if (window.sendingControl(time.now())) {
+                write(new Data(Lane.LOG, 0, this::probeArrived));
+            }
             write(message);
             return;
         }
@@ -113,10 +116,7 @@ final class ThrottledConnection {
                                     message.onTransmitted.run();
                                 }
                                 if (probed) {
-                                    time.after(
-                                            roundTripNanos.getAsLong(),
-                                            "probe",
-                                            this::acknowledged);
+                                    probeArrived();
                                 }
                             }));
         }
@@ -132,6 +132,10 @@ final class ThrottledConnection {
         }
         logBytesBeforeSnapshot += snapshot.isEmpty() ? 0 : log.getFirst().remainingBytes;
         return log.removeFirst();
+    }
+
+    private void probeArrived() {
+        time.after(roundTripNanos.getAsLong(), "probe", this::acknowledged);
     }
 
     private void acknowledged() {
