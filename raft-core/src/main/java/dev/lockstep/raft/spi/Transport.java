@@ -112,7 +112,8 @@ public interface Transport extends AutoCloseable {
         /**
          * Signals that a reconnect soon after {@link #disconnected} found the peer's port closed.
          * Optional: it lets followers of that peer start an election without waiting a heartbeat
-         * interval for the connection to return.
+         * interval for the connection to return. Do not call it while the peer's messages can still
+         * arrive.
          */
         default void notListening(NodeId peer) {}
 

@@ -37,6 +37,32 @@ import org.slf4j.LoggerFactory;
 class NettyTransportTest extends LeakChecked {
     private final TestNet net = new TestNet("n1", "n2", "n3");
 
+    /** Collects the transport's log lines until it is closed. */
+    private static final class CapturedLog extends AppenderBase<ILoggingEvent>
+            implements AutoCloseable {
+        final List<String> lines = new CopyOnWriteArrayList<>();
+        private final Logger log = (Logger) LoggerFactory.getLogger(NettyTransport.class);
+
+        CapturedLog() {
+            log.setLevel(Level.INFO);
+            log.setAdditive(false);
+            log.addAppender(this);
+            start();
+        }
+
+        @Override
+        protected void append(ILoggingEvent line) {
+            lines.add(line.getFormattedMessage());
+        }
+
+        @Override
+        public void close() {
+            log.detachAppender(this);
+            log.setAdditive(true);
+            log.setLevel(null);
+        }
+    }
+
     @AfterEach
     void closeAll() {
         net.close();
@@ -144,6 +170,29 @@ class NettyTransportTest extends LeakChecked {
         n2.close();
         await("a report of the closed port").until(() -> n1.notListening.contains(n2.node));
         assertThat(n1.events).contains("disconnected n2");
+    }
+
+    @Test
+    void closedPortIsNotReportedWhileThePeersOwnConnectionIsOpen() throws IOException {
+        ServerSocket proxy = RawPeer.listen();
+        try (CapturedLog log = new CapturedLog()) {
+            net.name("n2", (InetSocketAddress) proxy.getLocalSocketAddress());
+            TestHost n1 = net.start("n1");
+            RawPeer outbound = RawPeer.answer(proxy, Samples.identity("n2", 1));
+            RawPeer inbound = RawPeer.greet(n1, Samples.identity("n2", 1));
+            n1.awaitEvent("connected n2");
+            log.lines.clear();
+
+            proxy.close();
+            outbound.close();
+            await().until(() -> log.lines.stream().anyMatch(l -> l.contains("can't reach n2")));
+            assertThat(n1.notListening).isEmpty();
+
+            inbound.close();
+            await("a report of the closed port").until(() -> !n1.notListening.isEmpty());
+        } finally {
+            proxy.close();
+        }
     }
 
     @Test
@@ -275,34 +324,18 @@ class NettyTransportTest extends LeakChecked {
     /** As when the port is that of another program. */
     @Test
     void disconnectBeforeTheHandshakeIsLoggedOnce() throws Exception {
-        List<String> lines = new CopyOnWriteArrayList<>();
-        AppenderBase<ILoggingEvent> appender =
-                new AppenderBase<>() {
-                    @Override
-                    protected void append(ILoggingEvent line) {
-                        lines.add(line.getFormattedMessage());
-                    }
-                };
-        Logger log = (Logger) LoggerFactory.getLogger(NettyTransport.class);
-        log.setLevel(Level.INFO);
-        log.setAdditive(false);
-        log.addAppender(appender);
-        appender.start();
-        try (ServerSocket server = RawPeer.listen()) {
+        try (CapturedLog log = new CapturedLog();
+                ServerSocket server = RawPeer.listen()) {
             server.setSoTimeout(10_000);
             net.name("n2", (InetSocketAddress) server.getLocalSocketAddress());
             net.start("n1");
             for (int dials = 0; dials < 5; dials++) {
                 server.accept().close();
             }
-            assertThat(lines.stream().filter(line -> line.contains("can't reach n2=n2.test:1")))
+            assertThat(log.lines.stream().filter(line -> line.contains("can't reach n2=n2.test:1")))
                     .singleElement()
                     .asString()
                     .contains("before its handshake");
-        } finally {
-            log.detachAppender(appender);
-            log.setAdditive(true);
-            log.setLevel(null);
         }
     }
 

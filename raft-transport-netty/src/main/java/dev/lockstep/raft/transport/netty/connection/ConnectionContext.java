@@ -93,6 +93,10 @@ final class ConnectionContext {
         this.decoder = new FrameDecoder(new MessageFormats());
     }
 
+    boolean hasInboundConnection(NodeId peer) {
+        return receiveDelays.containsKey(peer);
+    }
+
     /** Warns, once, if this host listens on loopback while a peer is elsewhere. */
     void warnIfUnreachableFrom(InetSocketAddress peer) {
         String warning =

@@ -403,7 +403,10 @@ final class PeerLink implements OutboundConnection.Listener {
     private void connectFailed(InetSocketAddress where, Throwable cause) {
         boolean portClosed =
                 cause instanceof ConnectException && !(cause instanceof ConnectTimeoutException);
+        // A peer whose own connection is still open is alive, for example behind a restarting
+        // proxy.
         if (portClosed
+                && !host.hasInboundConnection(peer)
                 && !isClosed()
                 && lastKnown != null
                 && lastKnown.at.equals(where)
