@@ -47,10 +47,6 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
         }
     }
 
-    void run(Product product, int round) throws InterruptedException {
-        run(product, round, 1);
-    }
-
     private void add(Product product, Sample sample) {
         report.add(CELL.scenario(), product.toString(), sample);
     }

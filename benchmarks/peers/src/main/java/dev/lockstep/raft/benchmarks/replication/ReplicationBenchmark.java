@@ -141,10 +141,8 @@ public final class ReplicationBenchmark implements Callable<Integer> {
             throws InterruptedException {
         if (plan.suites.contains(Suite.FAILOVER)) {
             Failover failover = new Failover(launcher, report, plan.length());
-            for (int kill = 0; kill < plan.kills; kill++) {
-                for (Product product : order) {
-                    failover.run(product, round);
-                }
+            for (Product product : order) {
+                failover.run(product, round, plan.kills);
             }
         }
     }
