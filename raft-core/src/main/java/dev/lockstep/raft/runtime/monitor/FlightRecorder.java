@@ -40,12 +40,23 @@ public final class FlightRecorder implements RaftListener {
         return NO_SPAN;
     }
 
+    /**
+     * Returns whether a recording has ever been created. Without this check, the first event would
+     * load Flight Recorder's metadata, which blocks an event loop for up to a second.
+     */
+    private static boolean isInUse() {
+        return jdk.jfr.FlightRecorder.isInitialized();
+    }
+
     public Span syncBegins() {
-        return FlightEvents.beginSync(node);
+        return isInUse() ? FlightEvents.beginSync(node) : NO_SPAN;
     }
 
     @Override
     public void roleChanged(GroupId group, Role role, long term, @Nullable NodeId leader) {
+        if (!isInUse()) {
+            return;
+        }
         if (role == Role.CANDIDATE) {
             FlightEvents.election(node, group, term);
         } else if (leader != null) {
@@ -55,21 +66,29 @@ public final class FlightRecorder implements RaftListener {
 
     @Override
     public void snapshotTaken(GroupId group, LogPosition at) {
-        FlightEvents.snapshot(node, group, at, "taken");
+        snapshot(group, at, "taken");
     }
 
     @Override
     public void snapshotFailed(GroupId group, LogPosition at, Throwable cause) {
-        FlightEvents.snapshot(node, group, at, "failed: " + Throwables.text(cause));
+        snapshot(group, at, "failed: " + Throwables.text(cause));
     }
 
     @Override
     public void snapshotInstalled(GroupId group, LogPosition at) {
-        FlightEvents.snapshot(node, group, at, "installed");
+        snapshot(group, at, "installed");
     }
 
     @Override
     public void loopStalled(String loop, Duration since, String stack) {
-        FlightEvents.loopStall(node, loop, since, stack);
+        if (isInUse()) {
+            FlightEvents.loopStall(node, loop, since, stack);
+        }
+    }
+
+    private void snapshot(GroupId group, LogPosition at, String outcome) {
+        if (isInUse()) {
+            FlightEvents.snapshot(node, group, at, outcome);
+        }
     }
 }
