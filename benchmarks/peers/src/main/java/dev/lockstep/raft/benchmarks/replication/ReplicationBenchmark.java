@@ -63,8 +63,18 @@ public final class ReplicationBenchmark implements Callable<Integer> {
     /** Runs the benchmark. Exits with 1 if a measurement failed, or 2 if an argument is invalid. */
     public static void main(String[] arguments) {
         CommandLine command = new CommandLine(new ReplicationBenchmark(arguments));
-        command.registerConverter(Load.class, Load::parse);
+        command.registerConverter(Load.class, ReplicationBenchmark::parseLoad);
+        command.setParameterExceptionHandler(
+                (error, unused) -> invalid(error.getMessage() + "\nSee --help for the options."));
         System.exit(command.setCaseInsensitiveEnumValuesAllowed(true).execute(arguments));
+    }
+
+    private static Load parseLoad(String text) {
+        try {
+            return Load.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new CommandLine.TypeConversionException(e.getMessage());
+        }
     }
 
     @Override
