@@ -25,11 +25,22 @@ public final class BackupFile {
         void writeTo(OutputStream out) throws IOException;
     }
 
+    /** Runs after the content is verified and before it gets its name. */
+    @FunctionalInterface
+    public interface Approval {
+        void approve(BackupReader verified) throws IOException;
+    }
+
     /** A verified backup's header and uncompressed size. */
     public record Saved(BackupHeader header, long bytes) {}
 
     /** Creates the file. Never replaces one, even if it appears in the meantime. */
     public static Saved create(Path file, Content content) throws IOException {
+        return create(file, content, verified -> {});
+    }
+
+    /** Creates the file, unless the approval throws. */
+    public static Saved create(Path file, Content content, Approval approval) throws IOException {
         if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
             throw exists(file);
         }
@@ -54,6 +65,7 @@ public final class BackupFile {
                 channel.force(true);
             }
             verified = BackupReader.open(temporary);
+            approval.approve(verified);
             publish(temporary, file);
         } finally {
             Files.deleteIfExists(temporary);

@@ -29,14 +29,18 @@ public final class BackupReader implements ReplicaData {
     private final BackupHeader header;
     private final long headerBytes;
     private final long bytes;
+    private final int checksum;
     private @Nullable SnapshotMeta snapshot;
     private LogPosition last = LogPosition.ZERO;
 
-    private BackupReader(Path file, BackupHeader header, long headerBytes, long bytes) {
+    private record Trailer(long bytes, int checksum) {}
+
+    private BackupReader(Path file, BackupHeader header, long headerBytes, Trailer trailer) {
         this.file = file;
         this.header = header;
         this.headerBytes = headerBytes;
-        this.bytes = bytes;
+        this.bytes = trailer.bytes();
+        this.checksum = trailer.checksum();
     }
 
     /**
@@ -45,16 +49,38 @@ public final class BackupReader implements ReplicaData {
      * @throws IOException if the file is not a valid backup
      */
     public static BackupReader open(Path file) throws IOException {
-        long bytes = verifyChecksum(file);
+        Trailer trailer = verifyChecksum(file);
         try (CountingStream counted = new CountingStream(file)) {
             DataInputStream in = new DataInputStream(counted);
             BackupReader reader =
-                    new BackupReader(file, BackupHeader.readFrom(in), counted.read, bytes);
+                    new BackupReader(file, BackupHeader.readFrom(in), counted.read, trailer);
             reader.check();
             return reader;
         } catch (EOFException | IllegalArgumentException e) {
             throw damaged(file, "it is malformed (" + e + ")");
         }
+    }
+
+    /**
+     * Reads the header at the start of a plain or compressed backup, without verifying it.
+     *
+     * @throws IOException if the stream does not start with a header
+     */
+    public static BackupHeader peek(InputStream in) throws IOException {
+        try {
+            return BackupHeader.readFrom(new DataInputStream(Gzip.decode(in)));
+        } catch (EOFException | IllegalArgumentException e) {
+            throw new IOException("the received backup is truncated or corrupt (" + e + ")", e);
+        }
+    }
+
+    public Path file() {
+        return file;
+    }
+
+    /** Returns the checksum of the uncompressed content. */
+    public int checksum() {
+        return checksum;
     }
 
     /** Returns the uncompressed size. */
@@ -141,8 +167,8 @@ public final class BackupReader implements ReplicaData {
         }
     }
 
-    /** Returns the uncompressed size, which a compressed file reveals only at its end. */
-    private static long verifyChecksum(Path file) throws IOException {
+    /** Reads the whole file, because a compressed one reveals its size only at its end. */
+    private static Trailer verifyChecksum(Path file) throws IOException {
         int held = BackupHeader.TRAILER_BYTES;
         byte[] part = new byte[1 << 16];
         ByteBuffer fields = ByteBuffer.wrap(part);
@@ -165,7 +191,7 @@ public final class BackupReader implements ReplicaData {
             if (fields.getLong(0) != size || fields.getInt(Long.BYTES) != (int) crc.getValue()) {
                 throw damaged(file, "checksum mismatch; it is truncated or corrupt");
             }
-            return size;
+            return new Trailer(size, (int) crc.getValue());
         } catch (EOFException | ZipException e) {
             throw damaged(file, "its compressed data is truncated or corrupt (" + e + ")");
         }

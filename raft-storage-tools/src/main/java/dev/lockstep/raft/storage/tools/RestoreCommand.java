@@ -8,10 +8,8 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +25,7 @@ final class RestoreCommand {
     private static final long MAX_PADDING = 20_000_000;
 
     private final Terminal terminal;
-    private final List<Path> files;
+    private final RestoreSources sources;
     private final Path into;
 
     /**
@@ -46,9 +44,10 @@ final class RestoreCommand {
             long padding,
             long termFloor,
             long term) {
-        static GroupPlan of(Path file, @Nullable Long givenIndex, @Nullable Long givenTerm)
+        static GroupPlan of(
+                BackupReader backup, @Nullable Long givenIndex, @Nullable Long givenTerm)
                 throws IOException {
-            BackupReader backup = BackupReader.open(file);
+            Path file = backup.file();
             boolean jumps = backup.snapshot() != null;
             long floor =
                     jumps || givenIndex != null
@@ -82,9 +81,9 @@ final class RestoreCommand {
         }
     }
 
-    RestoreCommand(Terminal terminal, List<Path> files, Path into) {
+    RestoreCommand(Terminal terminal, RestoreSources sources, Path into) {
         this.terminal = terminal;
-        this.files = files;
+        this.sources = sources;
         this.into = into;
     }
 
@@ -101,15 +100,9 @@ final class RestoreCommand {
             throws IOException {
         NewDirectory.check(into);
         TreeMap<GroupId, GroupPlan> groups = new TreeMap<>();
-        for (Path file : files) {
-            if (Files.isDirectory(file)) {
-                throw new RefusedException(
-                        file
-                                + " is a directory. Name the backup files, for example "
-                                + file
-                                + "/*.backup");
-            }
-            GroupPlan raised = GroupPlan.of(file, indexFloor, termFloor);
+        for (BackupReader backup : sources.open()) {
+            Path file = backup.file();
+            GroupPlan raised = GroupPlan.of(backup, indexFloor, termFloor);
             checkName(cluster, raised.header());
             GroupPlan other = groups.put(raised.header().group(), raised);
             if (other != null) {

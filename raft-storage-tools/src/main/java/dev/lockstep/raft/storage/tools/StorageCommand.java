@@ -196,7 +196,16 @@ final class StorageCommand {
                         + " of the old cluster."
             })
     int restore(
-            @Parameters(paramLabel = "BACKUP", arity = "1..*") List<Path> backups,
+            @Parameters(
+                            paramLabel = "BACKUP",
+                            arity = "1..*",
+                            description = "A backup file, or the directory of a backup set.")
+                    List<Path> backups,
+            @Option(
+                            names = "--allow-incomplete",
+                            description =
+                                    "Restore backups that are not exactly a complete set. Missing groups are lost.")
+                    boolean allowIncomplete,
             @Option(
                             names = "--into",
                             paramLabel = "DIRECTORY",
@@ -234,7 +243,8 @@ final class StorageCommand {
             throws IOException {
         checkFloor("restore", indexFloor);
         checkFloor("restore", termFloor);
-        new RestoreCommand(terminal(), backups, into)
+        new RestoreCommand(
+                        terminal(), new RestoreSources(terminal(), backups, allowIncomplete), into)
                 .run(cluster, node, indexFloor, termFloor, yes);
         return DONE;
     }
