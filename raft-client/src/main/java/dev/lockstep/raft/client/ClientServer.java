@@ -37,8 +37,9 @@ public final class ClientServer implements AutoCloseable {
     }
 
     /**
-     * Rejects new requests, waits up to 2 seconds for accepted ones, and closes all connections.
-     * The host keeps running.
+     * Closes the port, rejects new requests, answers the accepted ones, and closes all connections.
+     * Clients send the rejected requests to other hosts. A request that is still running after 5
+     * seconds has an unknown outcome. The host keeps running.
      */
     @Override
     public void close() {

@@ -20,6 +20,12 @@ final class ServerConnection extends FrameHandler {
     private static final long HEARTBEAT_NANOS = Duration.ofMillis(250).toNanos();
     private static final long IDLE_MILLIS = 30_000;
 
+    /**
+     * How long a closing server keeps rejecting the requests of a client that stays connected. This
+     * exceeds the probe interval, so a client that ignores the final failure also stops sending.
+     */
+    private static final long LINGER_MILLIS = 1000;
+
     private final ServerRuntime server;
     private final InetSocketAddress remote;
     private @Nullable ClientQuota quota;
@@ -27,6 +33,9 @@ final class ServerConnection extends FrameHandler {
     private long heartbeatNanos = System.nanoTime();
     private long ageMillis;
     private long idleMillis;
+    private long unsentBytes;
+    private boolean closeAnnounced;
+    private long lingerMillis;
 
     ServerConnection(ServerRuntime server, InetSocketAddress remote) {
         this.server = server;
@@ -44,8 +53,23 @@ final class ServerConnection extends FrameHandler {
         }
     }
 
-    boolean isBusy() {
-        return dispatcher != null && dispatcher.isBusy();
+    /**
+     * Advances the connection of a closing server. Once all accepted requests are answered, a final
+     * failure tells the client that no other request was or will be run. The client should close
+     * first: closing a socket that still receives data resets it, which can discard responses.
+     */
+    void drain(long elapsedMillis) {
+        if (dispatcher == null) {
+            close();
+        } else if (closeAnnounced) {
+            lingerMillis = unsentBytes > 0 ? 0 : lingerMillis + elapsedMillis;
+            if (lingerMillis >= LINGER_MILLIS) {
+                close();
+            }
+        } else if (!dispatcher.isBusy()) {
+            closeAnnounced = true;
+            write(0, new Response.Failure(server.closingFailure()));
+        }
     }
 
     @Override
@@ -132,6 +156,7 @@ final class ServerConnection extends FrameHandler {
 
     @Override
     protected void unsentChanged(int deltaBytes) {
+        unsentBytes += deltaBytes;
         if (quota != null) {
             quota.unsentChanged(deltaBytes);
         }

@@ -33,8 +33,8 @@ import org.slf4j.LoggerFactory;
 final class ServerRuntime {
     static final Logger LOG = LoggerFactory.getLogger(ClientServer.class);
     private static final long TICK_MILLIS = 250;
-    private static final long DRAIN_MILLIS = 2000;
-    private static final long DRAIN_POLL_NANOS = 5_000_000;
+    private static final long DRAIN_MILLIS = 5000;
+    private static final long DRAIN_POLL_MILLIS = 10;
     private static final WriteBufferWaterMark WRITE_BUFFER =
             new WriteBufferWaterMark(128 << 10, 256 << 10);
 
@@ -46,6 +46,7 @@ final class ServerRuntime {
     private final Map<String, ClientQuota> quotas = new HashMap<>();
     private final LogThrottle warnings = new LogThrottle();
     private final AtomicBoolean closing = new AtomicBoolean();
+    private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private volatile @Nullable Channel listener;
 
     ServerRuntime(RaftHost host, ServerSecurity security, ClientQuota.Limits limits) {
@@ -156,10 +157,14 @@ final class ServerRuntime {
 
     void requireOpen() {
         if (closing.get()) {
-            throw new NotDone(
-                    NotDone.Reason.CLOSED,
-                    "the client server of " + host.identity().node() + " is closing");
+            throw closingFailure();
         }
+    }
+
+    NotDone closingFailure() {
+        return new NotDone(
+                NotDone.Reason.CLOSED,
+                "the client server of " + host.identity().node() + " is closing");
     }
 
     void warn(String message, @Nullable Throwable cause) {
@@ -177,36 +182,37 @@ final class ServerRuntime {
         quotas.values().removeIf(ClientQuota::isUnused);
     }
 
+    /** Drains the connections and stops the threads. Waits for that unless called on the loop. */
     void close() {
-        if (closing.getAndSet(true)) {
-            return;
+        if (!closing.getAndSet(true)) {
+            loop.execute(this::startDrain);
         }
-        loop.execute(() -> connections.forEach(ServerConnection::refer));
-        if (!loop.inLoop()) {
-            CompletableFuture<Boolean> drained = new CompletableFuture<>();
-            loop.execute(() -> drain(drained));
-            drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
+        drained.completeOnTimeout(false, DRAIN_MILLIS, TimeUnit.MILLISECONDS);
+        if (loop.inLoop()) {
+            var unused = drained.thenRunAsync(this::release, loop);
+        } else {
+            drained.join();
+            release();
         }
-        loop.close(
-                () -> {
-                    if (listener != null) {
-                        var unused = listener.close();
-                    }
-                    List.copyOf(connections).forEach(ServerConnection::close);
-                });
     }
 
-    private void drain(CompletableFuture<Boolean> drained) {
-        boolean busy = connections.stream().anyMatch(ServerConnection::isBusy);
-        // The last pause lets requests that are on their way receive a definite rejection.
-        loop.after(
-                DRAIN_POLL_NANOS,
-                () -> {
-                    if (busy) {
-                        drain(drained);
-                    } else {
-                        drained.complete(true);
-                    }
-                });
+    private void startDrain() {
+        if (listener != null) {
+            var unused = listener.close();
+        }
+        connections.forEach(ServerConnection::refer);
+        drain();
+        loop.every(DRAIN_POLL_MILLIS, this::drain);
+    }
+
+    private void drain() {
+        List.copyOf(connections).forEach(connection -> connection.drain(DRAIN_POLL_MILLIS));
+        if (connections.isEmpty()) {
+            drained.complete(true);
+        }
+    }
+
+    private void release() {
+        loop.close(() -> List.copyOf(connections).forEach(ServerConnection::close));
     }
 }

@@ -11,9 +11,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
 
-/** A TCP relay that can discard responses while its connections stay open. */
+/** A TCP relay that can discard responses or requests while its connections stay open. */
 final class Link implements AutoCloseable {
     volatile boolean silent;
+    volatile boolean dropsRequests;
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -26,7 +27,7 @@ final class Link implements AutoCloseable {
                                 Socket client = listener.accept();
                                 sockets.add(client);
                                 Socket host = new Socket(target.host(), target.port());
-                                copy(client, host, () -> false);
+                                copy(client, host, () -> dropsRequests);
                                 copy(host, client, () -> silent);
                             }
                         });

@@ -169,6 +169,8 @@ final class Connection extends FrameHandler {
                 handler.accept(response);
             } else if (response instanceof Response.View view) {
                 view.members().forEach(referrals);
+            } else if (id == 0 && response instanceof Response.Failure closing) {
+                fail(closing.cause()); // the host has answered every request that it accepted
             }
         } else if (response instanceof Response.Welcome first) {
             greet(first);
