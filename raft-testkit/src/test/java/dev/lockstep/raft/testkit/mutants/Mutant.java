@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A deliberate bug, defined as text replacements in the production sources:
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
  *
  * A free-form description.
  *
+ * ? SourceTest#secondVoteIsRefused
  * &#64; path/from/the/repository/root/Source.java
  * - hardState().mayVoteFor(from)
  * + true
@@ -31,8 +33,12 @@ import java.util.stream.Stream;
  *
  * @param id a number, followed by a letter for a variant
  * @param title a short description of the bug
+ * @param test the test that must fail, or null to search the protocol's tests for one
  */
-record Mutant(String id, String title, List<Edit> edits) {
+record Mutant(String id, String title, List<Edit> edits, @Nullable NamedTest test) {
+    private static final Pattern TEST = Pattern.compile("\\? +(?:(\\S+) +)?(\\w+(?:#\\w+)?) *");
+    private static final Pattern SIMULATED =
+            Pattern.compile("raft-(core|storage|transport-netty|testkit)/.*");
     private static final Pattern HEADER = Pattern.compile("(\\d+[a-z]?): (\\S.*)");
     private static final Pattern TOKEN = Pattern.compile("\\w+|[^\\w\\s]");
 
@@ -105,6 +111,7 @@ record Mutant(String id, String title, List<Edit> edits) {
         }
         List<Edit> edits = new ArrayList<>();
         String file = null;
+        String testLine = null;
         StringBuilder find = new StringBuilder();
         StringBuilder replacement = new StringBuilder();
         boolean replacing = false;
@@ -117,7 +124,12 @@ record Mutant(String id, String title, List<Edit> edits) {
                 replacement.setLength(0);
                 replacing = false;
             }
-            if (line.startsWith("@")) {
+            if (line.startsWith("?")) {
+                if (testLine != null) {
+                    throw new IllegalArgumentException(origin + " has more than one '?' line");
+                }
+                testLine = line;
+            } else if (line.startsWith("@")) {
                 file = line.substring(1).strip();
             } else if (file != null && found) {
                 find.append(line, 1, line.length()).append('\n');
@@ -139,7 +151,29 @@ record Mutant(String id, String title, List<Edit> edits) {
         if (edits.isEmpty()) {
             throw new IllegalArgumentException(origin + " changes nothing");
         }
-        return new Mutant(header.group(1), header.group(2), List.copyOf(edits));
+        NamedTest test = testLine == null ? null : parseTest(origin, testLine, edits.get(0));
+        Mutant mutant = new Mutant(header.group(1), header.group(2), List.copyOf(edits), test);
+        if (test == null && !mutant.isSimulated()) {
+            throw new IllegalArgumentException(
+                    origin + " must name the test that catches it, as in '? FooTest#method'");
+        }
+        return mutant;
+    }
+
+    private static NamedTest parseTest(String origin, String line, Edit first) {
+        Matcher test = TEST.matcher(line);
+        if (!test.matches()) {
+            throw new IllegalArgumentException(
+                    origin + " should name its test as '? [module] Class[#method]': " + line);
+        }
+        String module = test.group(1);
+        return new NamedTest(
+                module == null ? MutantCompiler.moduleOf(first.file()) : module, test.group(2));
+    }
+
+    /** Returns whether it changes only modules that the simulator runs. */
+    boolean isSimulated() {
+        return edits.stream().allMatch(edit -> SIMULATED.matcher(edit.file()).matches());
     }
 
     /** Returns the mutated sources by path. */

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TestExecutionListener;
 import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
@@ -37,6 +39,8 @@ final class MutantProcess {
     private static final OperatingSystemMXBean SYSTEM =
             (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
 
+    private static final PostDiscoveryFilter ALL_METHODS = test -> FilterResult.includedIf(true);
+
     private final PrintStream out;
     private volatile String at = "the start";
     private volatile long atSince;
@@ -45,7 +49,7 @@ final class MutantProcess {
         this.out = out;
     }
 
-    /** Takes {@code tests CLASS...} or {@code seeds FIRST MAX-COUNT MAX-CPU-SECONDS}. */
+    /** Takes {@code tests CLASS[#METHOD]...} or {@code seeds FIRST MAX-COUNT MAX-CPU-SECONDS}. */
     public static void main(String[] arguments) {
         MutantProcess hunt = new MutantProcess(System.out);
         System.setOut(System.err); // keep test output out of the parent's input
@@ -63,14 +67,23 @@ final class MutantProcess {
         hunt.end(0);
     }
 
-    private void test(String className) {
-        begin(className);
+    private void test(String name) {
+        String[] parts = name.split("#", 2);
+        begin(parts[0]);
         LauncherDiscoveryRequest request =
                 LauncherDiscoveryRequestBuilder.request()
-                        .selectors(DiscoverySelectors.selectClass(className))
+                        .selectors(DiscoverySelectors.selectClass(parts[0]))
+                        .filters(parts.length == 1 ? ALL_METHODS : onlyMethod(parts[1]))
                         .build();
         Launcher launcher = LauncherFactory.create();
         launcher.execute(request, new StopAtFailure());
+    }
+
+    private static PostDiscoveryFilter onlyMethod(String name) {
+        return test ->
+                FilterResult.includedIf(
+                        test.getSource().orElse(null) instanceof MethodSource method
+                                && method.getMethodName().equals(name));
     }
 
     private final class StopAtFailure implements TestExecutionListener {

@@ -20,7 +20,14 @@ final class MutantRunner {
     /** A process that prints nothing for this long is assumed to be stuck. */
     private static final long SILENCE_SECONDS = 1_800;
 
+    private static final String SHORT_RUN = "-XX:TieredStopAtLevel=1";
+    private static final String LONG_RUN = "-XX:+TieredCompilation";
+
+    /** How to start a process in a module's directory. */
+    private record Jvm(String module, String classPath, String compilerOption) {}
+
     private final Path root;
+    private final Jvm testkit;
     private final String classPath;
     private final Map<String, Boolean> cleanWithout = new HashMap<>();
 
@@ -31,6 +38,7 @@ final class MutantRunner {
     MutantRunner(Path root, String classPath) {
         this.root = root;
         this.classPath = classPath;
+        this.testkit = new Jvm("raft-testkit", classPath, LONG_RUN);
     }
 
     /**
@@ -46,15 +54,39 @@ final class MutantRunner {
         }
     }
 
-    /** Runs the candidate tests until one fails. */
+    /** Returns a module's test class path, which {@code raft-testkit/mutants} has listed. */
+    String classPathOf(String module) throws IOException {
+        Path target = root.resolve(module).resolve("target");
+        return String.join(
+                File.pathSeparator,
+                target.resolve("test-classes").toString(),
+                target.resolve("classes").toString(),
+                Files.readString(target.resolve("mutants.libraries")).strip(),
+                classPath);
+    }
+
+    private Result byNamedTest(NamedTest test, Path classes)
+            throws IOException, InterruptedException {
+        String name = test.qualifiedName(root);
+        List<String> arguments = List.of("tests", name);
+        Jvm jvm = new Jvm(test.module(), classPathOf(test.module()), SHORT_RUN);
+        Result result = run(jvm, classes, arguments, classes.resolveSibling("tests.log"));
+        boolean caught = result.isCaught() && isClean(jvm, name, arguments);
+        return new Result(caught ? test.name().replace('#', '.') : null, 0, result.cpuSeconds());
+    }
+
+    /** Runs the test that the mutant names, or else the candidate tests until one fails. */
     Result byTests(Mutant mutant, Path classes) throws IOException, InterruptedException {
+        if (mutant.test() != null) {
+            return byNamedTest(mutant.test(), classes);
+        }
         List<String> tests = new CandidateTests(root).forMutant(mutant);
         Path log = classes.resolveSibling("tests.log");
         double used = 0;
         while (true) {
             List<String> arguments = new ArrayList<>(List.of("tests"));
             arguments.addAll(tests);
-            Result trail = run(classes, arguments, log);
+            Result trail = run(testkit, classes, arguments, log);
             used += trail.cpuSeconds();
             if (trail.by() == null) {
                 return new Result(null, 0, used);
@@ -64,7 +96,7 @@ final class MutantRunner {
             if (at < 0) {
                 throw new IllegalStateException("the test process did not start; see " + log);
             }
-            if (isClean(failed, List.of("tests", failed))) {
+            if (isClean(testkit, failed, List.of("tests", failed))) {
                 String shown = trail.by().substring(failed.lastIndexOf('.') + 1);
                 return new Result(shown.replaceFirst("#", "."), 0, used);
             }
@@ -79,11 +111,13 @@ final class MutantRunner {
         long next = from;
         double used = 0;
         while (true) {
-            Result trail = run(classes, seeds(next, Integer.MAX_VALUE, cpuSeconds - used), log);
+            Result trail =
+                    run(testkit, classes, seeds(next, Integer.MAX_VALUE, cpuSeconds - used), log);
             used += trail.cpuSeconds();
             next += trail.seeds();
             long last = next - 1;
-            if (trail.by() == null || isClean("seed " + last, seeds(last, 1, Integer.MAX_VALUE))) {
+            if (trail.by() == null
+                    || isClean(testkit, "seed " + last, seeds(last, 1, Integer.MAX_VALUE))) {
                 return new Result(trail.by(), next - from, used);
             }
         }
@@ -109,20 +143,21 @@ final class MutantRunner {
         return failing;
     }
 
-    private boolean isClean(String what, List<String> arguments)
+    private boolean isClean(Jvm jvm, String what, List<String> arguments)
             throws IOException, InterruptedException {
         Boolean clean = cleanWithout.get(what);
         if (clean == null) {
             Path log = root.resolve("raft-testkit/target/mutants/without.log");
-            clean = !run(null, arguments, log).isCaught();
+            clean = !run(jvm, null, arguments, log).isCaught();
             cleanWithout.put(what, clean);
         }
         return clean;
     }
 
-    private Result run(@Nullable Path classes, List<String> arguments, Path log)
+    private Result run(Jvm jvm, @Nullable Path classes, List<String> arguments, Path log)
             throws IOException, InterruptedException {
-        String path = classes == null ? classPath : classes + File.pathSeparator + classPath;
+        String path =
+                classes == null ? jvm.classPath() : classes + File.pathSeparator + jvm.classPath();
         List<String> command =
                 new ArrayList<>(
                         List.of(
@@ -131,6 +166,7 @@ final class MutantRunner {
                                 "-Xmx1g",
                                 "-XX:+UseSerialGC",
                                 "-Xshare:auto",
+                                jvm.compilerOption(),
                                 "-Dlogback.configurationFile="
                                         + root.resolve(".mvn/logback-test.xml"),
                                 "-Dlockstep.log=OFF",
@@ -141,7 +177,7 @@ final class MutantRunner {
         Files.createDirectories(log.getParent());
         Process process =
                 new ProcessBuilder(command)
-                        .directory(root.resolve("raft-testkit").toFile())
+                        .directory(root.resolve(jvm.module()).toFile())
                         .redirectError(log.toFile())
                         .start();
         Watchdog watch = new Watchdog(process);

@@ -24,6 +24,7 @@ class MutantTest {
 
                         Someone shipped it - and + regretted it.
 
+                        ? ATest#one
                         @ a/src/A.java
                         - one
                         + two
@@ -38,6 +39,7 @@ class MutantTest {
         assertThat(mutant.id()).isEqualTo("7b");
         assertThat(mutant.number()).isEqualTo(7);
         assertThat(mutant.title()).isEqualTo("two wrong steps");
+        assertThat(mutant.test()).isEqualTo(new NamedTest("a", "ATest#one"));
         assertThat(mutant.edits())
                 .containsExactly(
                         new Edit("a/src/A.java", " one\n", " two\n   three\n"),
@@ -73,7 +75,7 @@ class MutantTest {
     @Test
     void laterEditOfAFileSeesTheEarlierOnes(@TempDir Path root) throws Exception {
         Files.writeString(root.resolve("A.java"), "a; b;");
-        Mutant mutant = parse("7: t\n@ A.java\n- a;\n+ b; c;\n- b; c;\n+ d;\n");
+        Mutant mutant = parse("7: t\n? a ATest\n@ A.java\n- a;\n+ b; c;\n- b; c;\n+ d;\n");
         assertThat(mutant.applyTo(root).get("A.java").replaceAll("\\s+", " ").strip())
                 .isEqualTo("d; b;");
     }
@@ -88,12 +90,14 @@ class MutantTest {
                 .hasMessageContaining("begins with none of");
         assertThatThrownBy(() -> parse("7: t\n\n- a\n+ b\n"))
                 .hasMessageContaining("changes nothing");
+        assertThatThrownBy(() -> parse("7: t\n@ raft-client/src/A.java\n- a\n"))
+                .hasMessageContaining("must name the test");
     }
 
     @Test
     void twoOfOneNumberAreRefused(@TempDir Path folder) throws Exception {
         for (String name : List.of("a", "b")) {
-            Files.writeString(folder.resolve(name + ".mutant"), "7: t\n@ A\n- a\n");
+            Files.writeString(folder.resolve(name + ".mutant"), "7: t\n? a ATest\n@ A\n- a\n");
         }
         assertThatThrownBy(() -> Mutant.in(folder)).hasMessageContaining("two mutants 7");
     }

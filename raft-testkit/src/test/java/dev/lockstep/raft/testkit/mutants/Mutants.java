@@ -88,7 +88,9 @@ final class Mutants {
         MutantRunner hunter = new MutantRunner(root, System.getProperty("java.class.path"));
         try {
             if (compileOnly) {
-                compile(mutants);
+                for (Mutant mutant : mutants) {
+                    out.println(mutant + ": " + compile(hunter, mutant));
+                }
                 return 0;
             }
             evaluate(hunter, mutants);
@@ -155,27 +157,26 @@ final class Mutants {
             mutant.applyTo(root); // fail early if a mutant no longer applies
         }
         out.printf(ROW, "no", "mutant", "caught by test", "core-s", "by seed", "seeds", "core-s");
-        try (MutantCompiler compiler =
-                new MutantCompiler(root, System.getProperty("java.class.path"))) {
-            for (Mutant mutant : mutants) {
-                evaluate(hunter, mutant, compile(compiler, mutant));
-            }
+        for (Mutant mutant : mutants) {
+            evaluate(hunter, mutant, compile(hunter, mutant));
         }
     }
 
-    private void compile(List<Mutant> mutants) throws IOException {
-        try (MutantCompiler compiler =
-                new MutantCompiler(root, System.getProperty("java.class.path"))) {
-            for (Mutant mutant : mutants) {
-                out.println(mutant + ": " + compile(compiler, mutant));
-            }
-        }
-    }
-
-    private Path compile(MutantCompiler compiler, Mutant mutant) throws IOException {
+    private Path compile(MutantRunner runner, Mutant mutant) throws IOException {
         Path classes = root.resolve("raft-testkit/target/mutants/" + mutant.id() + "/classes");
         delete(classes.getParent());
-        compiler.compileModules(mutant, classes);
+        NamedTest test = mutant.test();
+        String classPath =
+                test == null
+                        ? System.getProperty("java.class.path")
+                        : runner.classPathOf(test.module());
+        try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
+            if (test == null) {
+                compiler.compileModules(mutant, classes);
+            } else {
+                compiler.compileChanged(mutant, classes);
+            }
+        }
         return classes;
     }
 
@@ -186,7 +187,7 @@ final class Mutants {
             byTests = hunter.byTests(mutant, classes);
         }
         MutantRunner.Result bySeeds = new MutantRunner.Result(null, 0, 0);
-        if (seeds) {
+        if (seeds && mutant.isSimulated()) {
             long budget = byTests.isCaught() ? besideSeconds : budgetSeconds;
             bySeeds = hunter.bySeeds(classes, from, budget);
         }

@@ -25,8 +25,10 @@ class MutantsTest {
 
     /** Protocol mutants are caught in seconds; others may take minutes, too long for a build. */
     private static boolean isOfProtocol(Mutant mutant) {
-        return mutant.edits().stream()
-                .allMatch(edit -> edit.file().matches("raft-core/.*/raft/(core|quorum)/.*"));
+        return mutant.test() == null
+                && mutant.edits().stream()
+                        .allMatch(
+                                edit -> edit.file().matches("raft-core/.*/raft/(core|quorum)/.*"));
     }
 
     @Test
@@ -37,11 +39,21 @@ class MutantsTest {
     }
 
     @Test
+    void everyNamedTestExists() throws Exception {
+        for (Mutant mutant : mutants()) {
+            if (mutant.test() != null) {
+                assertThat(mutant.test().qualifiedName(root)).endsWith(mutant.test().name());
+            }
+        }
+    }
+
+    /** The other modules are built after this one. */
+    @Test
     @Tag("long")
-    void everyMutantCompiles(@TempDir Path folder) throws Exception {
+    void everySimulatedMutantCompiles(@TempDir Path folder) throws Exception {
         List<String> broken = new ArrayList<>();
         try (MutantCompiler compiler = new MutantCompiler(root, classPath)) {
-            for (Mutant mutant : mutants()) {
+            for (Mutant mutant : mutants().stream().filter(Mutant::isSimulated).toList()) {
                 try {
                     compiler.compileChanged(mutant, folder.resolve(mutant.id()));
                 } catch (IllegalArgumentException e) {
