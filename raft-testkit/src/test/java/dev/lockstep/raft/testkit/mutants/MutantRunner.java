@@ -21,10 +21,10 @@ final class MutantRunner {
     private static final long SILENCE_SECONDS = 1_800;
 
     private static final String SHORT_RUN = "-XX:TieredStopAtLevel=1";
-    private static final String LONG_RUN = "-XX:+TieredCompilation";
+    private static final String LONG_RUN = "-Dlockstep.log=OFF";
 
     /** How to start a process in a module's directory. */
-    private record Jvm(String module, String classPath, String compilerOption) {}
+    private record Jvm(String module, String classPath, String option) {}
 
     private final Path root;
     private final Jvm testkit;
@@ -166,10 +166,9 @@ final class MutantRunner {
                                 "-Xmx1g",
                                 "-XX:+UseSerialGC",
                                 "-Xshare:auto",
-                                jvm.compilerOption(),
+                                jvm.option(),
                                 "-Dlogback.configurationFile="
                                         + root.resolve(".mvn/logback-test.xml"),
-                                "-Dlockstep.log=OFF",
                                 "-cp",
                                 path,
                                 MutantProcess.class.getName()));
