@@ -102,6 +102,11 @@ public final class RaftHost implements AutoCloseable {
         return runtime.attributes().of(node);
     }
 
+    /** Returns the nodes that were configured as this host's peers, connected or not. */
+    public List<NodeId> peers() {
+        return runtime.groups().peers();
+    }
+
     /** Returns the groups that are open or opening on this host, in no particular order. */
     public List<RaftGroup> groups() {
         List<RaftGroup> open = new ArrayList<>();

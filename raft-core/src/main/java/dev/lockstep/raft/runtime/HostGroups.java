@@ -80,6 +80,11 @@ public final class HostGroups {
         this.opener = opener;
     }
 
+    /** Returns the configured peers. */
+    public List<NodeId> peers() {
+        return List.copyOf(nodes);
+    }
+
     /** Returns the group, or null if it is not open. */
     public @Nullable GroupHandle group(GroupId group) {
         GroupHandle handle = open.get(group.key());

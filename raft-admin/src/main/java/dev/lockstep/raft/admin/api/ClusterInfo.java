@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.api;
 
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The cluster as seen from one node.
@@ -14,6 +15,11 @@ import java.util.List;
  * @param reason the explanation of {@code failuresTolerated}
  * @param nodes all known nodes, including dead ones, sorted by name
  * @param elections recent elections seen by any node, newest first
+ * @param closedGroups the number of further groups that are stored, but open on no node that
+ *     responded. The verdicts do not cover them
+ * @param unreportedGroups the groups that were open earlier, and whose voters do not respond
+ * @param unaskedNodes the members and configured peers that did not respond, and so may have other
+ *     groups
  */
 public record ClusterInfo(
         String cluster,
@@ -23,4 +29,37 @@ public record ClusterInfo(
         int failuresTolerated,
         String reason,
         List<ClusterNode> nodes,
-        List<Election> elections) {}
+        List<Election> elections,
+        int closedGroups,
+        List<String> unreportedGroups,
+        List<String> unaskedNodes) {
+    /** Treats the lists that an older node omits as empty. */
+    public ClusterInfo {
+        unreportedGroups = Objects.requireNonNullElse(unreportedGroups, List.of());
+        unaskedNodes = Objects.requireNonNullElse(unaskedNodes, List.of());
+    }
+
+    /** Describes a cluster of which nothing is closed or unknown. */
+    public ClusterInfo(
+            String cluster,
+            String node,
+            int groups,
+            int unavailableGroups,
+            int failuresTolerated,
+            String reason,
+            List<ClusterNode> nodes,
+            List<Election> elections) {
+        this(
+                cluster,
+                node,
+                groups,
+                unavailableGroups,
+                failuresTolerated,
+                reason,
+                nodes,
+                elections,
+                0,
+                List.of(),
+                List.of());
+    }
+}

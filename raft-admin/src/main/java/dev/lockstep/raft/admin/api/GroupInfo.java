@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * @param group the group's name
  * @param node the replica's node
  * @param role {@code LEADER}, {@code FOLLOWER}, {@code PRE_CANDIDATE}, {@code CANDIDATE}, {@code
- *     FOUNDING} or {@code HALTED}
+ *     FOUNDING}, {@code HALTED}, or {@code CLOSED} for a replica that is only stored
  * @param term the replica's term
  * @param leader the leader, if known
  * @param lastIndex the index of the last log entry

@@ -110,18 +110,22 @@ final class ClusterSafety {
                             + " cannot be asked and may have other groups";
             tolerated = 0;
         }
+        Coverage coverage = Coverage.of(reports, groups.keySet(), names, errors.keySet());
         return new ClusterInfo(
                 cluster,
                 self,
                 groups.size(),
                 unavailable,
                 tolerated,
-                reason,
-                names.stream().map(node -> node(node, errors)).toList(),
-                elections());
+                reason + coverage.caveat(),
+                names.stream().map(node -> node(node, errors, coverage)).toList(),
+                elections(),
+                coverage.closed().size(),
+                coverage.unreported(),
+                coverage.unasked());
     }
 
-    private ClusterNode node(String node, Map<String, String> errors) {
+    private ClusterNode node(String node, Map<String, String> errors, Coverage coverage) {
         int voterIn = 0;
         int learnerIn = 0;
         int neededBy = 0;
@@ -159,7 +163,7 @@ final class ClusterSafety {
                                         ? "its admin endpoint is unknown"
                                         : "it is not connected to this node"),
                 report != null && neededBy == 0,
-                reason,
+                reason + coverage.caveat(node),
                 voterIn,
                 learnerIn,
                 reports.values().stream()

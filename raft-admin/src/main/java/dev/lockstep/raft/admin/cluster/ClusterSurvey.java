@@ -112,6 +112,7 @@ public final class ClusterSurvey {
             peers.addAll(replicas.state().learners());
         }
         knownGroups.values().forEach(group -> peers.addAll(group.voters()));
+        host.peers().forEach(peer -> peers.add(peer.toString()));
         peers.remove(self.node());
         Map<String, NodeReport> reports = new ConcurrentHashMap<>(Map.of(self.node(), own));
         Map<String, String> errors = new ConcurrentHashMap<>();

@@ -4,13 +4,19 @@ import dev.lockstep.raft.admin.api.NodeInfo;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The report that endpoints exchange. Nodes of different versions read it, so only add fields.
  *
  * @param lagEntries each peer's largest lag in the groups that the node leads
+ * @param closed the groups that the node stores but has not opened; null from an older node
  */
-public record NodeReport(NodeInfo info, List<Replicas> replicas, Map<String, Long> lagEntries) {
+public record NodeReport(
+        NodeInfo info,
+        List<Replicas> replicas,
+        Map<String, Long> lagEntries,
+        @Nullable List<String> closed) {
     /** The route that serves the report. */
     public static final String PATH = "/v1/peer/report";
 

@@ -119,7 +119,11 @@ public final class NodeReporter {
                 });
         List<NodeReport.Replicas> replicas = new ArrayList<>();
         byState.forEach((state, names) -> replicas.add(new NodeReport.Replicas(state, names)));
-        return new NodeReport(info(reports), replicas, lag);
+        return new NodeReport(
+                info(reports),
+                replicas,
+                lag,
+                host.unopened().stream().map(stored -> stored.group().name()).toList());
     }
 
     private static boolean isWorkingVoter(GroupStatus status) {

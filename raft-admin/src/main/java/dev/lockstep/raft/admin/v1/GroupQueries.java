@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.v1;
 
 import dev.lockstep.raft.admin.api.GroupDetail;
+import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.GroupPage;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.PeerClient;
@@ -23,15 +24,18 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Lists and describes groups, asking another node where that one knows more. */
 final class GroupQueries {
     static final String PAGE_PATH = "/v1/groups";
     static final String DETAIL_PATH = "/v1/group";
+    private static final String STORED = "stored";
     private static final int DEFAULT_LIMIT = 100;
     private static final int MAX_LIMIT = 1000;
 
@@ -91,6 +95,7 @@ final class GroupQueries {
                             + URLEncoder.encode(filter, StandardCharsets.UTF_8),
                     GroupPage.class);
         }
+        Set<String> closed = new TreeSet<>(state.equals(STORED) ? closedGroups(filter) : List.of());
         Map<String, GroupStatus> matches = new TreeMap<>();
         for (RaftGroup group : host.groups()) {
             String name = group.id().name();
@@ -99,16 +104,42 @@ final class GroupQueries {
                 matches.put(name, status);
             }
         }
+        if (state.equals(STORED)) {
+            // Read before and after the open groups, so that one that opens or closes is listed.
+            closed.addAll(closedGroups(filter));
+            closed.removeAll(matches.keySet());
+        }
+        Stream<String> open =
+                matches.entrySet().stream()
+                        .sorted(Map.Entry.comparingByValue(ranking))
+                        .map(Map.Entry::getKey);
+        Stream<String> names = Stream.concat(open, closed.stream());
+        if (order.equals("name")) {
+            names = names.sorted();
+        }
         return CompletableFuture.completedFuture(
                 new GroupPage(
-                        matches.size(),
+                        matches.size() + closed.size(),
                         offset,
-                        matches.entrySet().stream()
-                                .sorted(Map.Entry.comparingByValue(ranking))
-                                .skip(offset)
+                        names.skip(offset)
                                 .limit(limit)
-                                .map(match -> Descriptions.group(match.getKey(), match.getValue()))
+                                .map(name -> describe(name, matches.get(name)))
                                 .toList()));
+    }
+
+    private List<String> closedGroups(String filter) {
+        return host.unopened().stream()
+                .map(stored -> stored.group().name())
+                .filter(name -> name.toLowerCase(Locale.ROOT).contains(filter))
+                .toList();
+    }
+
+    private GroupInfo describe(String group, @Nullable GroupStatus status) {
+        if (status != null) {
+            return Descriptions.group(group, status);
+        }
+        String node = host.identity().node().toString();
+        return new GroupInfo(group, node, "CLOSED", 0, null, 0, 0, 0, 0, null, null);
     }
 
     /** Describes a group. A peer's request is never passed on, so requests cannot loop. */
@@ -176,7 +207,7 @@ final class GroupQueries {
 
     private Predicate<GroupStatus> inState(String state) {
         return switch (state) {
-            case "all" -> status -> true;
+            case "all", STORED -> status -> true;
             case "leader" -> status -> status.role() == Role.LEADER;
             case "follower" -> status -> status.role() == Role.FOLLOWER;
             case "problem" -> {
@@ -186,7 +217,7 @@ final class GroupQueries {
             }
             default ->
                     throw ApiException.badRequest(
-                            "state must be all, leader, follower or problem: " + state);
+                            "state must be all, leader, follower, problem or stored: " + state);
         };
     }
 

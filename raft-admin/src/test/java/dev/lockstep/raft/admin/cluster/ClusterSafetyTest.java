@@ -17,6 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ClusterSafetyTest {
+    private final Map<String, List<String>> closed = new TreeMap<>();
+    private final Map<String, String> errors = new TreeMap<>();
     private final Map<String, Map<String, ReplicaState>> hosts = new TreeMap<>();
     private final Set<String> released = new TreeSet<>();
     private final Set<String> cutLinks = new TreeSet<>();
@@ -181,6 +183,30 @@ class ClusterSafetyTest {
         assertThat(info.toString()).contains("g7777").hasSizeLessThan(3000);
     }
 
+    @Test
+    void verdictsNameTheClosedGroupsThatTheyDoNotCover() {
+        group("g", voters("abc"), "abc");
+        closed.put("a", List.of("g", "idle"));
+        ClusterInfo info = expect(1, "abc");
+        assertThat(info.closedGroups()).isEqualTo(1);
+        assertThat(info.reason()).contains("not assessed", "idle");
+        assertThat(info.nodes().get(0).reason()).contains("not assessed", "idle");
+        assertThat(info.nodes().get(1).reason()).doesNotContain("idle");
+    }
+
+    @Test
+    void groupsAndNodesThatDoNotRespondAreNamed() {
+        group("g", voters("abc"), "abc");
+        put("d", "alone", state(2, "d", true, voters("d"), ""));
+        assertThat(expect(0, "abc").unreportedGroups()).isEmpty();
+        hosts.remove("d");
+        errors.put("e", "its admin endpoint is unknown");
+        ClusterInfo info = expect(0, "abc");
+        assertThat(info.unreportedGroups()).containsExactly("alone");
+        assertThat(info.unaskedNodes()).containsExactly("d", "e");
+        assertThat(info.reason()).contains("e cannot be asked");
+    }
+
     private ClusterInfo expect(int tolerated, String safeToStop) {
         Map<String, NodeReport> reports = new TreeMap<>();
         hosts.forEach(
@@ -222,12 +248,13 @@ class ClusterSafetyTest {
                                                                     group.getValue(),
                                                                     List.of(group.getKey())))
                                             .toList(),
-                                    Map.of()));
+                                    Map.of(),
+                                    closed.get(node)));
                 });
         ClusterSafety safety =
                 new ClusterSafety(reports, node -> released.contains(node) ? null : node, earlier);
         earlier = safety.groups();
-        ClusterInfo info = safety.describe("test", "a", Map.of());
+        ClusterInfo info = safety.describe("test", "a", errors);
         assertThat(info.failuresTolerated()).as(info.reason()).isEqualTo(tolerated);
         assertThat(
                         info.nodes().stream()
