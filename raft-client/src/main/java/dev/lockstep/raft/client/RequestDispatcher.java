@@ -39,6 +39,7 @@ final class RequestDispatcher {
     private final Map<String, Rejection> rejections = new HashMap<>();
     private final Map<Long, CompletableFuture<?>> parked = new HashMap<>();
     private final Set<String> described = new HashSet<>();
+    private final ExpectedHistories histories = new ExpectedHistories();
     private @Nullable String lastValidGroup;
     private boolean authorized;
     private int running;
@@ -98,6 +99,9 @@ final class RequestDispatcher {
         ServedGroup served;
         try {
             authorize(request);
+            if (request instanceof Request.Describe describe) {
+                histories.record(describe);
+            }
             server.requireOpen();
             served =
                     batchGroups.computeIfAbsent(
@@ -107,6 +111,7 @@ final class RequestDispatcher {
                 responses.accept(id, served.describe(server.host()));
                 return;
             }
+            histories.check(request.group(), served);
             admit(request, served);
         } catch (NotDone e) {
             fail(id, request, e);

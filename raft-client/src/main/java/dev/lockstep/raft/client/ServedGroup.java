@@ -11,11 +11,14 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.SessionRelay;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A group as the server found it at the start of a batch of requests. */
-record ServedGroup(RaftGroup group, SessionRelay sessions, GroupStatus status) {
+record ServedGroup(
+        RaftGroup group, SessionRelay sessions, GroupStatus status, @Nullable UUID history) {
     static final String ADDRESS_ATTRIBUTE = "client";
     private static final Logger LOG = LoggerFactory.getLogger(ClientServer.class);
 
@@ -28,7 +31,7 @@ record ServedGroup(RaftGroup group, SessionRelay sessions, GroupStatus status) {
                     NotDone.Reason.CLOSED,
                     "group " + name + " is not open on " + host.identity().node());
         }
-        return new ServedGroup(group, sessions, group.status());
+        return new ServedGroup(group, sessions, group.status(), group.history().orElse(null));
     }
 
     /** Throws if no leader is known. A request that waited here could not move to another host. */
@@ -58,9 +61,12 @@ record ServedGroup(RaftGroup group, SessionRelay sessions, GroupStatus status) {
             }
         }
         return new Response.View(
-                isMember && status.fault() == null ? state() : Response.View.UNUSABLE,
+                isMember && status.fault() == null && history != null
+                        ? state()
+                        : Response.View.UNUSABLE,
                 status.term(),
-                members);
+                members,
+                history);
     }
 
     private int state() {

@@ -23,6 +23,14 @@ final class ClientLease implements Lease {
         this.lease = lease;
     }
 
+    /** Returns the ID for a write, or throws if it belongs to another history than the group's. */
+    static long idIn(Connection target, Lease lease) {
+        if (lease instanceof ClientLease granted) {
+            granted.lease.checkUsableIn(target);
+        }
+        return lease.id();
+    }
+
     @Override
     public long id() {
         return lease.id();

@@ -14,6 +14,8 @@ import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.Subscription;
 import java.util.Objects;
 import java.util.Optional;
@@ -65,7 +67,8 @@ public final class DistributedMap {
      * @throws NotDone with reason {@code REFUSED} if the lease has ended
      */
     public long put(String key, Payload value, Lease lease) {
-        return commit(Transaction.of(Write.put(key, value).withLease(lease.id()))).revision();
+        long id = ClientLease.idIn(connection, lease);
+        return commit(Transaction.of(Write.put(key, value).withLease(id))).revision();
     }
 
     /** Writes text in UTF-8, like {@link #put(String, Payload, Lease)}. */
@@ -99,12 +102,12 @@ public final class DistributedMap {
      *     {@link #page}
      */
     public Listing list(String prefix) {
-        return connection.await(MapScan.list(connection, name, prefix));
+        return connection.await(scan(prefix));
     }
 
     /** Reads like {@link #list} without blocking. */
     public CompletableFuture<Listing> listAsync(String prefix) {
-        return connection.expose(MapScan.list(connection, name, prefix));
+        return connection.expose(scan(prefix));
     }
 
     /**
@@ -123,7 +126,11 @@ public final class DistributedMap {
      * #watch(String, long, Consumer)}.
      */
     public Subscription watch(String prefix, Consumer<MapChange> listener) {
-        return watch(prefix, page(prefix, "", 1).revision(), listener);
+        Objects.requireNonNull(listener, "listener");
+        GroupClient view = HistoryPinning.pin(connection.group());
+        Payload query = MapFormat.pageQuery(name, prefix, "", 1);
+        long revision = connection.await(connection.read(view, query)).index();
+        return MapWatch.changes(connection, view, name, prefix, revision, listener);
     }
 
     /**
@@ -132,7 +139,8 @@ public final class DistributedMap {
      *
      * @param listener runs on the callback thread, and delays other callbacks while it blocks
      * @return the watch, whose index is the revision from which to resume. It ends with {@link
-     *     EventsCompacted} if the changes are no longer retained, or with the listener's exception
+     *     EventsCompacted} if the changes are no longer retained or the group has another history,
+     *     or with the listener's exception
      */
     public Subscription watch(String prefix, long afterRevision, Consumer<MapChange> listener) {
         if (afterRevision < 0) {
@@ -141,6 +149,7 @@ public final class DistributedMap {
         }
         return MapWatch.changes(
                 connection,
+                HistoryPinning.pin(connection.group()),
                 name,
                 prefix,
                 afterRevision,
@@ -149,13 +158,18 @@ public final class DistributedMap {
 
     /**
      * Reports all keys with a prefix, first as they are and then after changes. An observer that
-     * lags skips to a later revision, and lists again if changes were compacted. Does not block.
+     * lags skips to a later revision, and lists again if changes were compacted or the group has
+     * another history. Does not block.
      *
      * @param observer runs on the callback thread; an exception ends the subscription
      */
     public Subscription observe(String prefix, Consumer<Listing> observer) {
         return MapWatch.listings(
                 connection, name, prefix, Objects.requireNonNull(observer, "observer"));
+    }
+
+    private CompletableFuture<Listing> scan(String prefix) {
+        return MapScan.list(connection, HistoryPinning.pin(connection.group()), name, prefix);
     }
 
     private CompletableFuture<Optional<KeyValue>> read(String key) {

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
  * A time limit that is renewed automatically while this process can reach the group. Thread-safe.
  */
 public interface Lease extends AutoCloseable {
-    /** Returns the lease's ID, which is positive and never reused. */
+    /** Returns the lease's ID, which is positive and never reused in one history of the group. */
     long id();
 
     /** Returns how long the group keeps the lease after a keep-alive. */

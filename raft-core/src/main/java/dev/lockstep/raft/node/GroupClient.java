@@ -3,6 +3,7 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -10,6 +11,8 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.subscription.SubscriberThreads;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -26,6 +29,17 @@ import java.util.function.Consumer;
 public interface GroupClient {
     /** Returns the group's ID. */
     GroupId id();
+
+    /**
+     * Returns the ID of the group's history, to which all log indexes belong. A group gets a new
+     * one when it is created, restored or recovered. Store it with any index that you keep.
+     *
+     * @return the ID, which for a remote client is the one that it last met. It is empty before
+     *     bootstrap or the first response, and with hosts that are too old to report it
+     */
+    default Optional<UUID> history() {
+        return Optional.empty();
+    }
 
     /** Returns a view of this group that uses the types of its {@link TypedStateMachine}. */
     default <C, Q, R> TypedClient<C, Q, R> typed(Codecs<C, Q, R> codecs) {
@@ -121,7 +135,7 @@ public interface GroupClient {
     /**
      * Delivers the matching events after an index, in order and with no gap or duplicate. The
      * subscriber runs on a shared pool of daemon threads, where it may block without delaying
-     * others. {@link Subscription#ended} reports failures.
+     * others. {@link Subscription#ended} reports failures, such as {@link HistoryChanged}.
      *
      * @param topicPrefix selects the topics that start with it; empty for all
      * @param afterIndex a {@link Subscription#index}, the index of a stamped call, or 0 for the

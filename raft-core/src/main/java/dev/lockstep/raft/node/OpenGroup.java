@@ -16,6 +16,8 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public GroupId id() {
         return handle.group();
+    }
+
+    @Override
+    public Optional<UUID> history() {
+        return Optional.ofNullable(handle.view().history());
     }
 
     @Override

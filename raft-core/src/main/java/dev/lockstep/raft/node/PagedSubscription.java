@@ -62,7 +62,8 @@ final class PagedSubscription implements Subscription {
                             + ") must not be negative; to skip past events, use subscribeFromNow");
         }
         PagedSubscription subscription =
-                new PagedSubscription(group, prefix, afterIndex, executor, subscriber);
+                new PagedSubscription(
+                        HistoryPinning.pin(group), prefix, afterIndex, executor, subscriber);
         subscription.request();
         return subscription;
     }
@@ -71,9 +72,10 @@ final class PagedSubscription implements Subscription {
     static CompletableFuture<Subscription> startNow(
             GroupClient group, String prefix, Consumer<EventBatch> subscriber) {
         Objects.requireNonNull(subscriber, "subscriber");
+        GroupClient pinned = HistoryPinning.pin(group);
         CompletableFuture<Subscription> started =
-                group.nextEvents(prefix, EventPage.NOW)
-                        .thenApply(now -> group.subscribe(prefix, now.throughIndex(), subscriber));
+                pinned.nextEvents(prefix, EventPage.NOW)
+                        .thenApply(now -> pinned.subscribe(prefix, now.throughIndex(), subscriber));
         CompletableFuture<Subscription> result = started.newIncompleteFuture();
         DerivedCall.whenComplete(
                 started,

@@ -24,6 +24,7 @@ final class Call {
 
     final Request.ToGroup request;
     final Consumer<Response> completion;
+    final GroupHistory.@Nullable Pin pin;
     final long startNanos = System.nanoTime();
 
     /** The position among the group's calls. */
@@ -43,6 +44,11 @@ final class Call {
     @Nullable Queue<Address> otherReplicas;
 
     Call(Request.ToGroup request, Consumer<Response> completion) {
+        this(request, null, completion);
+    }
+
+    Call(Request.ToGroup request, GroupHistory.@Nullable Pin pin, Consumer<Response> completion) {
+        this.pin = pin;
         this.request = request;
         this.completion = completion;
     }

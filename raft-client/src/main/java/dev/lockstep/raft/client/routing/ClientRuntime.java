@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -45,6 +46,7 @@ public final class ClientRuntime {
     private final ExecutorService lookups =
             Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-client-dns", true));
     private final AtomicLong pendingBytes = new AtomicLong();
+    private final Map<String, GroupHistory> histories = new ConcurrentHashMap<>();
     private boolean closed; // guarded by this
 
     // Confined to the loop.
@@ -64,7 +66,7 @@ public final class ClientRuntime {
     }
 
     public GroupClient group(GroupId id) {
-        return new RemoteGroup(id, this, false);
+        return new RemoteGroup(id, this, false, null);
     }
 
     ClientSettings settings() {
@@ -79,6 +81,11 @@ public final class ClientRuntime {
         return ticker;
     }
 
+    /** Returns what this client knows of a group's history, from any thread. */
+    GroupHistory history(String group) {
+        return histories.computeIfAbsent(group, GroupHistory::new);
+    }
+
     Set<RemoteSession> sessions() {
         return sessions;
     }
@@ -86,12 +93,14 @@ public final class ClientRuntime {
     /**
      * Starts a call of the application, from any thread.
      *
+     * @param pin the history to which the call belongs, or null if it may go to any
      * @param mapper converts a successful response, on the loop
      * @param observer receives the outcome before the future does
      * @param direct whether the future completes on the loop instead of the callback thread
      */
     <T> CompletableFuture<T> call(
             Request.ToGroup request,
+            GroupHistory.@Nullable Pin pin,
             Function<Response, T> mapper,
             Consumer<Response> observer,
             boolean direct) {
@@ -100,6 +109,7 @@ public final class ClientRuntime {
         Call call =
                 new Call(
                         request,
+                        pin,
                         response -> {
                             observer.accept(response);
                             Runnable completion = completion(future, response, mapper);

@@ -32,6 +32,7 @@ final class GroupCalls implements Router.Listener {
     private final String group;
     private final ClientRuntime client;
     private final Router router;
+    private final GroupHistory history;
     private final OutageWarning outage;
     private final ProposalOrder proposals = new ProposalOrder();
 
@@ -53,6 +54,7 @@ final class GroupCalls implements Router.Listener {
     GroupCalls(String group, ClientRuntime client) {
         this.group = group;
         this.client = client;
+        history = client.history(group);
         router = new Router(group, client, this);
         outage = new OutageWarning(group, router::diagnosis);
     }
@@ -67,6 +69,11 @@ final class GroupCalls implements Router.Listener {
     }
 
     void start(Call call) {
+        NotDone refusal = history.refusalOfNew(call);
+        if (refusal != null) {
+            finish(call, new Response.Failure(refusal));
+            return;
+        }
         call.order = ++lastOrder;
         (call.awaitsEvents() ? awaitingEvents : timed).add(call);
         if (call.isPlainProposal()) {
@@ -126,6 +133,7 @@ final class GroupCalls implements Router.Listener {
             inFlight++;
             inFlightBytes += request.dataBytes();
         }
+        history.beforeSend(call, connection);
         call.connection = connection;
         call.requestId =
                 connection.send(
@@ -138,6 +146,7 @@ final class GroupCalls implements Router.Listener {
                                 if (call.isPlainProposal()) {
                                     proposals.succeeded(call);
                                 }
+                                history.received(call, response);
                                 finish(call, response);
                             }
                             sendWaiting();
@@ -251,6 +260,18 @@ final class GroupCalls implements Router.Listener {
             }
         }
         sendWaiting();
+    }
+
+    @Override
+    public void historyChanged() {
+        for (Call call : all()) {
+            NotDone refusal = history.refusalOfPending(call);
+            if (refusal != null) {
+                fail(call, refusal);
+            } else if (call.connection != null && !call.isPlainProposal()) {
+                resend(call); // a late response would be taken for one of the new history
+            }
+        }
     }
 
     @Override

@@ -9,16 +9,21 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.security.SecureRandom;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Turns the calls of a group's API into requests. */
-record RemoteGroup(GroupId id, ClientRuntime client, boolean isDirect)
-        implements GroupClient, DirectCompletion {
+record RemoteGroup(
+        GroupId id, ClientRuntime client, boolean isDirect, GroupHistory.@Nullable Pin pin)
+        implements GroupClient, DirectCompletion, HistoryPinning {
     /** A session's nonce is what keeps other clients out of it. */
     private static final SecureRandom NONCES = new SecureRandom();
 
@@ -86,12 +91,22 @@ record RemoteGroup(GroupId id, ClientRuntime client, boolean isDirect)
     }
 
     @Override
+    public Optional<UUID> history() {
+        return Optional.ofNullable(pin == null ? client.history(id.name()).id() : pin.id());
+    }
+
+    @Override
+    public GroupClient pinned() {
+        return pin == null ? new RemoteGroup(id, client, isDirect, new GroupHistory.Pin()) : this;
+    }
+
+    @Override
     public GroupClient direct() {
-        return new RemoteGroup(id, client, true);
+        return new RemoteGroup(id, client, true, pin);
     }
 
     private <T> CompletableFuture<T> call(Request.ToGroup request, Function<Response, T> mapper) {
-        return client.call(request, mapper, response -> {}, isDirect);
+        return client.call(request, pin, mapper, response -> {}, isDirect);
     }
 
     private Request.Propose proposal(Payload command) {

@@ -24,6 +24,7 @@ final class RemoteSession implements RaftSession {
     private final Response.Session opened;
     private final ClientRuntime client;
     private final boolean direct;
+    private final GroupHistory.Pin pin;
 
     // Guarded by this.
     private final TreeSet<Long> unanswered = new TreeSet<>();
@@ -37,6 +38,7 @@ final class RemoteSession implements RaftSession {
         this.opened = opened;
         this.client = client;
         this.direct = direct;
+        pin = client.history(group).pin();
     }
 
     @Override
@@ -63,6 +65,7 @@ final class RemoteSession implements RaftSession {
         return client.call(
                 new Request.ProposeOnce(
                         group, new SessionCommand(id(), sequence, lowestUnanswered(), command)),
+                pin,
                 RemoteGroup::answer,
                 response -> answered(sequence, response),
                 direct);
@@ -99,7 +102,9 @@ final class RemoteSession implements RaftSession {
             keptAliveNanos = nowNanos;
             client.start(
                     new Call(
-                            new Request.KeepAlive(group, id(), lowestUnanswered()), this::observe));
+                            new Request.KeepAlive(group, id(), lowestUnanswered()),
+                            pin,
+                            this::observe));
         }
     }
 
@@ -124,6 +129,7 @@ final class RemoteSession implements RaftSession {
                                 client.start(
                                         new Call(
                                                 new Request.CloseSession(group, id()),
+                                                pin,
                                                 response -> {}));
                             });
         }

@@ -27,6 +27,9 @@ final class Router {
     interface Listener {
         void targetChanged();
 
+        /** Reports that the group has another history. No host is the target at that moment. */
+        void historyChanged();
+
         /** Reports that every known host has refused this client. */
         void refused(RaftException cause);
     }
@@ -34,6 +37,7 @@ final class Router {
     private final String group;
     private final ClientRuntime client;
     private final Listener listener;
+    private final GroupHistory history;
     private final Map<Connection, Response.View> views = new HashMap<>();
     private final Set<Address> probing = new HashSet<>();
     private final Map<Address, RaftException> problems = new LinkedHashMap<>();
@@ -46,6 +50,7 @@ final class Router {
         this.group = group;
         this.client = client;
         this.listener = listener;
+        history = client.history(group);
     }
 
     @Nullable Connection target() {
@@ -165,6 +170,23 @@ final class Router {
                                     + " is a witness, has halted or is not a member"));
             return;
         }
+        if (!history.differsFrom(view)) {
+            history.adopt(view);
+        } else if (view.hasLeader() && !isServedByAnother(connection)) {
+            views.clear(); // the terms of two histories cannot be compared
+            target = null;
+            history.adopt(view);
+            listener.historyChanged();
+        } else {
+            unusable(
+                    connection,
+                    new NotDone(
+                            NotDone.Reason.NO_LEADER,
+                            "the replica at "
+                                    + connection.address()
+                                    + " has another history of the group"));
+            return;
+        }
         problems.remove(connection.address());
         Response.View best = views.get(target());
         views.put(connection, view);
@@ -178,6 +200,17 @@ final class Router {
             target = connection;
             listener.targetChanged();
         }
+    }
+
+    /**
+     * A host that is left over from another history must not draw the client from a working one.
+     */
+    private boolean isServedByAnother(Connection connection) {
+        Response.View view = views.get(target());
+        return view != null
+                && view.hasLeader()
+                && view.history() != null
+                && !connection.equals(target);
     }
 
     private void unusable(Connection connection, RaftException cause) {

@@ -6,7 +6,9 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.UUID;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Reads and writes the protocol's field types. */
 final class Fields {
@@ -23,6 +25,17 @@ final class Fields {
 
     static void write(ByteBuf out, SessionId id) {
         out.writeLong(id.index()).writeLong(id.nonce());
+    }
+
+    /** Writes a message's optional last field, which earlier versions do not read. */
+    static void writeTrailing(ByteBuf out, @Nullable UUID id) {
+        if (id != null) {
+            out.writeLong(id.getMostSignificantBits()).writeLong(id.getLeastSignificantBits());
+        }
+    }
+
+    static @Nullable UUID trailingUuid(ByteBuf in) {
+        return in.isReadable() ? new UUID(in.readLong(), in.readLong()) : null;
     }
 
     static Payload payload(ByteBuf in) {

@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.spi.ReadLevel;
 import io.netty.buffer.ByteBuf;
 import java.time.Duration;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A message from a client. There is deliberately none for peers or for membership. */
 public sealed interface Request extends Body {
@@ -21,7 +23,7 @@ public sealed interface Request extends Body {
             case Hello.TYPE -> new Hello(in.readInt(), Fields.text(in));
             case Ping.TYPE -> new Ping();
             case Cancel.TYPE -> new Cancel();
-            case Describe.TYPE -> new Describe(Fields.text(in));
+            case Describe.TYPE -> new Describe(Fields.text(in), Fields.trailingUuid(in));
             case Propose.TYPE -> new Propose(Fields.text(in), in.readLong(), Fields.payload(in));
             case Read.TYPE ->
                     new Read(
@@ -82,13 +84,23 @@ public sealed interface Request extends Body {
         }
     }
 
-    /** Asks for the replica's state and the members' addresses. */
-    record Describe(String group) implements ToGroup {
+    /**
+     * Asks for the replica's state and the members' addresses.
+     *
+     * @param expected if not null, the only history in which the host may run this connection's
+     *     later requests to the group
+     */
+    record Describe(String group, @Nullable UUID expected) implements ToGroup {
         static final int TYPE = 4;
+
+        public Describe(String group) {
+            this(group, null);
+        }
 
         @Override
         public void writeTo(ByteBuf out) {
             Fields.write(out.writeByte(TYPE), group);
+            Fields.writeTrailing(out, expected);
         }
     }
 

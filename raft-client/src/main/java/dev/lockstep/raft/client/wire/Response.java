@@ -12,6 +12,8 @@ import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A message from a host. */
 public sealed interface Response extends Body {
@@ -27,7 +29,8 @@ public sealed interface Response extends Body {
                     new View(
                             in.readByte(),
                             in.readLong(),
-                            Fields.list(in, () -> Address.parse(Fields.text(in))));
+                            Fields.list(in, () -> Address.parse(Fields.text(in))),
+                            Fields.trailingUuid(in));
             case Session.TYPE -> new Session(Fields.session(in), in.readLong(), in.readInt());
             case Events.TYPE ->
                     new Events(
@@ -117,8 +120,9 @@ public sealed interface Response extends Body {
         }
     }
 
-    /** A replica's state, and the client addresses of its group's members. */
-    record View(int state, long term, List<Address> members) implements Response {
+    /** A replica's state, its members' client addresses, and its history if it reports one. */
+    record View(int state, long term, List<Address> members, @Nullable UUID history)
+            implements Response {
         public static final int UNUSABLE = 0;
         public static final int LEADERLESS = 1;
         public static final int FOLLOWER = 2;
@@ -140,6 +144,7 @@ public sealed interface Response extends Body {
         public void writeTo(ByteBuf out) {
             out.writeByte(TYPE).writeByte(state).writeLong(term).writeInt(members.size());
             members.forEach(member -> Fields.write(out, member.toString()));
+            Fields.writeTrailing(out, history);
         }
     }
 

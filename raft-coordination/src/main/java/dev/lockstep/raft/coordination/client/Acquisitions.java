@@ -141,6 +141,11 @@ public final class Acquisitions {
                         PermitTable.grantTopic(granted.id()),
                         grants -> onGrants(granted, grants));
         feed.onRefusal(this::failQueued);
+        feed.onHistoryChange(
+                () -> {
+                    granted.channel.end();
+                    keeper.loseEnded();
+                });
         feed.start();
         granted.onLoss =
                 () -> {
@@ -183,12 +188,14 @@ public final class Acquisitions {
         Connection.when(
                 Retry.start(
                         connection,
-                        () -> connection.propose(command).thenApply(Payload::asLong),
+                        () -> under.channel.propose(command).thenApply(Payload::asLong),
                         failure -> wanted.getAsBoolean()),
                 response -> onResponse(acquisition, under, response),
                 failure -> {
                     if (wanted.getAsBoolean()) {
                         fail(acquisition, failure);
+                    } else if (under.channel.hasEnded()) {
+                        keeper.loseEnded();
                     }
                 });
     }
@@ -273,7 +280,9 @@ public final class Acquisitions {
         Payload command = PermitTable.release(under.id(), acquisition.sequence, floor());
         Connection.when(
                 Retry.start(
-                        connection, () -> connection.propose(command), failure -> under.isValid()),
+                        connection,
+                        () -> under.channel.propose(command),
+                        failure -> under.isValid()),
                 response -> end(acquisition),
                 failure -> {
                     // Only the end of the lease can free the permits now. Closing revokes it.

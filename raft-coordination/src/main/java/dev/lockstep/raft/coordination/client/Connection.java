@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.DirectCompletion;
 import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -42,6 +43,7 @@ public final class Connection {
     private final EventLoop callbacks;
     private final EventLoop losses;
     private final SessionChannel session;
+    private final LeaseOrigins origins = new LeaseOrigins();
     private final Set<Runnable> closers = new LinkedHashSet<>();
     private volatile boolean closed;
 
@@ -102,11 +104,25 @@ public final class Connection {
         return call(() -> session.submit(command));
     }
 
+    LeaseOrigins origins() {
+        return origins;
+    }
+
+    /** Opens a session that refuses writes under the leases of a former history. */
+    CompletableFuture<RaftSession> openSession() {
+        return group.openSession().thenCompose(origins::guard);
+    }
+
     /** Performs a linearizable read. */
     public CompletableFuture<Stamped> read(Payload query) {
+        return read(group, query);
+    }
+
+    /** Performs a linearizable read through a pinned view of the group. */
+    public CompletableFuture<Stamped> read(GroupClient view, Payload query) {
         return closed
                 ? CompletableFuture.failedFuture(closedError())
-                : group.readStamped(query, ReadLevel.LINEARIZABLE);
+                : view.readStamped(query, ReadLevel.LINEARIZABLE);
     }
 
     /** Makes one attempt at a command that needs no deduplication. */

@@ -3,7 +3,10 @@ package dev.lockstep.raft.coordination.client;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Delivers a query's response and then a topic's events, on the loop. After any failure, such as
- * compacted events, it starts again with the query.
+ * compacted events or another history of the group, it starts again with the query.
  */
 public final class EventFeed {
     private static final Logger LOG = LoggerFactory.getLogger(EventFeed.class);
@@ -24,6 +27,7 @@ public final class EventFeed {
     private final String topic;
     private final Consumer<Payload> consumer;
     private Consumer<Throwable> refused = failure -> {};
+    private Runnable historyChanged = () -> {};
     private Runnable deregister = () -> {};
     private @Nullable CompletableFuture<EventPage> parked;
     private long delayNanos = MIN_DELAY_NANOS;
@@ -41,6 +45,11 @@ public final class EventFeed {
     /** Sets, before the start, a handler for failures that a retry is unlikely to overcome. */
     void onRefusal(Consumer<Throwable> handler) {
         refused = handler;
+    }
+
+    /** Sets, before the start, a handler that runs when the group has another history. */
+    void onHistoryChange(Runnable handler) {
+        historyChanged = handler;
     }
 
     public void start() {
@@ -67,35 +76,39 @@ public final class EventFeed {
 
     private void read() {
         if (!closed) {
+            GroupClient view = HistoryPinning.pin(connection.group());
             connection.on(
-                    connection.read(query),
+                    connection.read(view, query),
                     state -> {
                         consumer.accept(state.answer());
-                        follow(state.index());
+                        follow(view, state.index());
                     },
                     this::failed);
         }
     }
 
-    private void follow(long afterIndex) {
+    private void follow(GroupClient view, long afterIndex) {
         if (!closed) {
-            parked = connection.group().nextEvents(topic, afterIndex);
-            connection.on(parked, this::deliver, this::failed);
+            parked = view.nextEvents(topic, afterIndex);
+            connection.on(parked, page -> deliver(view, page), this::failed);
         }
     }
 
-    private void deliver(EventPage page) {
+    private void deliver(GroupClient view, EventPage page) {
         delayNanos = MIN_DELAY_NANOS;
         warned = false;
         for (EventBatch batch : page.batches()) {
             batch.events().forEach(event -> consumer.accept(event.data()));
         }
-        follow(page.throughIndex());
+        follow(view, page.throughIndex());
     }
 
     private void failed(Throwable failure) {
         if (closed) {
             return;
+        }
+        if (failure instanceof HistoryChanged) {
+            historyChanged.run();
         }
         boolean lasting = !Retry.isTransient(failure) && !(failure instanceof EventsCompacted);
         if (lasting) {

@@ -1,7 +1,9 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.coordination.state.PermitTable;
 import dev.lockstep.raft.spi.Clock;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,10 +17,12 @@ public final class KeptLease {
     private long deadlineNanos;
     private boolean valid = true;
 
+    final LeaseChannel channel;
     long renewAtNanos;
     Runnable onLoss = () -> {};
 
-    KeptLease(long id, Duration ttl, Clock clock, long sentNanos) {
+    KeptLease(long id, LeaseChannel channel, Duration ttl, Clock clock, long sentNanos) {
+        this.channel = channel;
         this.id = id;
         this.ttl = ttl;
         this.clock = clock;
@@ -39,8 +43,25 @@ public final class KeptLease {
 
     /** Reads the clock, because after a pause the caller may run before any timer does. */
     public synchronized boolean isValid() {
-        valid = valid && clock.nanoTime() - deadlineNanos < 0;
+        valid = valid && clock.nanoTime() - deadlineNanos < 0 && !channel.hasEnded();
         return valid;
+    }
+
+    /**
+     * Throws if this lease's ID may name another lease in a connection's group. Blocks if the lease
+     * is another client's and the connection has yet to learn its history.
+     */
+    public void checkUsableIn(Connection connection) {
+        UUID history = channel.history();
+        if (history != null && connection.group().history().isEmpty()) {
+            connection.await(connection.read(PermitTable.grants(id)));
+        }
+        if (channel.hasEnded()
+                || (history != null
+                        && !history.equals(connection.group().history().orElse(history)))) {
+            throw LeaseOrigins.refusal(id);
+        }
+        connection.origins().recordIfUnknown(id, channel.seenFrom(connection.group()));
     }
 
     synchronized void invalidate() {

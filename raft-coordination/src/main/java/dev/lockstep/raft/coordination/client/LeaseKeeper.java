@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Clock;
@@ -25,6 +26,7 @@ public final class LeaseKeeper {
     private final Connection connection;
     private final Clock clock;
     private final Map<Long, KeptLease> leases = new LinkedHashMap<>();
+    private @Nullable CompletableFuture<LeaseChannel> channel;
     private EventLoop.@Nullable Cancellation timer;
     private long timerNanos;
 
@@ -46,11 +48,31 @@ public final class LeaseKeeper {
     }
 
     private CompletableFuture<KeptLease> request(Duration ttl) {
+        loseEnded();
+        if (channel == null || channel.isCompletedExceptionally()) {
+            channel = LeaseChannel.open(connection.group());
+        }
+        return channel.thenCompose(open -> request(open, ttl))
+                .exceptionallyCompose(
+                        failure ->
+                                CompletableFuture.failedFuture(
+                                        failure.getCause() instanceof HistoryChanged changed
+                                                ? new NotDone(
+                                                        NotDone.Reason.NO_LEADER,
+                                                        changed.getMessage())
+                                                : failure));
+    }
+
+    private CompletableFuture<KeptLease> request(LeaseChannel open, Duration ttl) {
         long sentNanos = clock.nanoTime();
-        return connection
-                .propose(LeaseTable.grant(ttl))
-                .thenApply(
+        return open.propose(LeaseTable.grant(ttl))
+                .thenCompose(
                         id -> {
+                            if (connection.origins().isFormer(id.asLong())) {
+                                // A write that names this ID could mean either lease.
+                                return open.propose(LeaseTable.revoke(List.of(id.asLong())))
+                                        .thenCompose(revoked -> request(open, ttl));
+                            }
                             if (clock.nanoTime() - sentNanos > ttl.toNanos() / 2) {
                                 throw new NotDone(
                                         NotDone.Reason.NO_LEADER,
@@ -58,12 +80,14 @@ public final class LeaseKeeper {
                                                 + ttl
                                                 + "); retry, or use a longer TTL");
                             }
-                            return new KeptLease(id.asLong(), ttl, clock, sentNanos);
+                            return CompletableFuture.completedFuture(
+                                    new KeptLease(id.asLong(), open, ttl, clock, sentNanos));
                         });
     }
 
     private KeptLease keep(KeptLease lease) {
         leases.put(lease.id(), lease);
+        connection.origins().record(lease.id(), lease.channel);
         wakeAt(lease.renewAtNanos);
         return lease;
     }
@@ -75,14 +99,53 @@ public final class LeaseKeeper {
                 connection.call(
                         () -> {
                             lease.invalidate();
-                            leases.remove(lease.id());
+                            leases.remove(lease.id(), lease);
                             Payload command = LeaseTable.revoke(List.of(lease.id()));
                             return Retry.start(
                                     connection,
-                                    () -> connection.propose(command),
+                                    () -> sendRevocation(lease, command),
                                     failure -> inTime.getAsBoolean());
                         });
         return CompletableFuture.allOf(revoked);
+    }
+
+    /** A lease of a former history has nothing left to revoke. */
+    private CompletableFuture<Payload> sendRevocation(KeptLease lease, Payload command) {
+        return lease.channel
+                .propose(command)
+                .thenApply(
+                        response -> {
+                            connection.origins().forget(lease.id());
+                            return response;
+                        })
+                .exceptionallyCompose(
+                        failure ->
+                                failure.getCause() instanceof HistoryChanged
+                                        ? CompletableFuture.completedFuture(Payload.EMPTY)
+                                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private @Nullable LeaseChannel openChannel() {
+        return channel == null || !channel.isDone() || channel.isCompletedExceptionally()
+                ? null
+                : channel.join();
+    }
+
+    /** Gives up the leases of a former history, so that the next grant uses the current one. */
+    void loseEnded() {
+        LeaseChannel open = openChannel();
+        if (open != null && open.hasEnded()) {
+            channel = null;
+            open.close();
+            List<KeptLease> ended = List.copyOf(leases.values());
+            if (!ended.isEmpty()) {
+                LOG.warn(
+                        "Lost {} lease(s) in group {}, with their locks and keys: the group has another history, or their session has expired",
+                        ended.size(),
+                        connection.group().id());
+            }
+            ended.forEach(this::lose);
+        }
     }
 
     private void wakeAt(long nanos) {
@@ -98,8 +161,9 @@ public final class LeaseKeeper {
 
     private void tick() {
         timer = null;
+        loseEnded();
         long now = clock.nanoTime();
-        List<Long> due = new ArrayList<>();
+        List<KeptLease> due = new ArrayList<>();
         int lost = 0;
         for (KeptLease lease : List.copyOf(leases.values())) {
             if (!lease.isValid()) {
@@ -111,13 +175,13 @@ public final class LeaseKeeper {
             // which may outlast the lease.
             long retryNanos = lease.ttl().toNanos() / 10;
             if (lease.renewAtNanos - now < retryNanos / 2) {
-                due.add(lease.id());
+                due.add(lease);
                 lease.renewAtNanos = now + retryNanos;
             }
             wakeAt(lease.renewAtNanos);
             wakeAt(lease.deadlineNanos());
         }
-        batches(due).forEach(ids -> renew(ids, now));
+        batches(due).forEach(batch -> renew(batch, now));
         if (lost > 0) {
             LOG.warn(
                     "Lost {} lease(s) in group {}, with their locks and keys: no keep-alive was acknowledged in time",
@@ -126,27 +190,32 @@ public final class LeaseKeeper {
         }
     }
 
-    private void renew(List<Long> ids, long sentNanos) {
+    /** Valid leases share one channel, because a new one opens only after the last has ended. */
+    private void renew(List<KeptLease> batch, long sentNanos) {
+        LeaseChannel shared = batch.get(0).channel;
         connection.on(
-                connection.propose(LeaseTable.renew(ids)),
+                shared.propose(LeaseTable.renew(batch.stream().map(KeptLease::id).toList())),
                 response -> {
                     Set<Long> missing = Set.copyOf(Wire.decode(response, Wire::readLongs));
-                    for (long id : ids) {
-                        KeptLease lease = leases.get(id);
-                        if (lease != null && missing.contains(id)) {
+                    for (KeptLease lease : batch) {
+                        if (missing.contains(lease.id())) {
                             lose(lease);
-                        } else if (lease != null) {
+                        } else if (lease.isValid()) {
                             lease.acknowledged(sentNanos);
+                            connection.origins().record(lease.id(), shared);
                         }
                     }
                 },
-                failure -> LOG.debug("A keep-alive failed and will be repeated", failure));
+                failure -> {
+                    LOG.debug("A keep-alive failed", failure);
+                    loseEnded();
+                });
     }
 
     /** Gives a lease up. It is not revoked, so that its holder has the margin in which to stop. */
     void lose(KeptLease lease) {
         lease.invalidate();
-        if (leases.remove(lease.id()) != null) {
+        if (leases.remove(lease.id(), lease)) {
             connection.notifyLoss(lease.lost());
             lease.onLoss.run();
         }
@@ -154,12 +223,21 @@ public final class LeaseKeeper {
 
     /** Gives up all leases, and makes one attempt to revoke them. Must be called on the loop. */
     public CompletableFuture<Void> close() {
-        List<Long> ids = List.copyOf(leases.keySet());
+        LeaseChannel open = openChannel();
+        List<Long> ids =
+                leases.values().stream()
+                        .filter(lease -> lease.channel.equals(open))
+                        .map(KeptLease::id)
+                        .toList();
         List.copyOf(leases.values()).forEach(this::lose);
-        return CompletableFuture.allOf(
-                batches(ids).stream()
-                        .map(batch -> connection.propose(LeaseTable.revoke(batch)))
-                        .toArray(CompletableFuture<?>[]::new));
+        List<CompletableFuture<?>> revocations = new ArrayList<>();
+        if (open != null) {
+            batches(ids).forEach(batch -> revocations.add(open.propose(LeaseTable.revoke(batch))));
+        }
+        if (channel != null) {
+            CompletableFuture<Void> unused = channel.thenAccept(LeaseChannel::close);
+        }
+        return CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new));
     }
 
     static <T> List<List<T>> batches(List<T> all) {

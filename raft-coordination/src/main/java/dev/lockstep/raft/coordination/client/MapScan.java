@@ -5,6 +5,7 @@ import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
 import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.node.GroupClient;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -16,25 +17,28 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class MapScan {
     private final Connection connection;
+    private final GroupClient view;
     private final String map;
     private final String prefix;
     private final NavigableMap<String, KeyValue> entries = new TreeMap<>();
     private long firstRevision = Long.MAX_VALUE;
 
-    private MapScan(Connection connection, String map, String prefix) {
+    private MapScan(Connection connection, GroupClient view, String map, String prefix) {
+        this.view = view;
         this.connection = connection;
         this.map = map;
         this.prefix = prefix;
     }
 
+    /** Lists through a pinned view, so that all pages are of one history. */
     public static CompletableFuture<Listing> list(
-            Connection connection, String map, String prefix) {
-        return new MapScan(connection, map, prefix).readAfter("");
+            Connection connection, GroupClient view, String map, String prefix) {
+        return new MapScan(connection, view, map, prefix).readAfter("");
     }
 
     private CompletableFuture<Listing> readAfter(String key) {
         return connection
-                .read(MapFormat.pageQuery(map, prefix, key, Integer.MAX_VALUE))
+                .read(view, MapFormat.pageQuery(map, prefix, key, Integer.MAX_VALUE))
                 .thenApply(MapFormat::page)
                 .thenCompose(this::add);
     }
@@ -55,9 +59,7 @@ public final class MapScan {
                     new Listing(List.copyOf(entries.values()), last.listing().revision(), false));
         }
         // The whole map has an event at mapRevision. A request for the prefix alone could park.
-        return connection
-                .group()
-                .nextEvents(MapFormat.topic(map, ""), afterRevision)
+        return view.nextEvents(MapFormat.topic(map, ""), afterRevision)
                 .thenCompose(
                         events -> {
                             for (EventBatch batch : events.batches()) {

@@ -8,6 +8,8 @@ import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.Subscription;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,10 @@ public abstract class MapWatch implements Subscription {
     final Connection connection;
     final String map;
     final String prefix;
+
+    /** Pinned to the history to which the revision belongs. */
+    volatile GroupClient view;
+
     volatile long revision;
     volatile boolean stopped;
 
@@ -37,7 +43,8 @@ public abstract class MapWatch implements Subscription {
     private volatile @Nullable CompletableFuture<?> pending;
     private volatile boolean endObserved;
 
-    private MapWatch(Connection connection, String map, String prefix) {
+    private MapWatch(Connection connection, GroupClient view, String map, String prefix) {
+        this.view = view;
         this.connection = connection;
         this.map = map;
         this.prefix = MapFormat.checkPrefix(prefix);
@@ -45,11 +52,12 @@ public abstract class MapWatch implements Subscription {
 
     public static Subscription changes(
             Connection connection,
+            GroupClient view,
             String map,
             String prefix,
             long afterRevision,
             Consumer<MapChange> listener) {
-        return new Changes(connection, map, prefix, afterRevision, listener).start();
+        return new Changes(connection, view, map, prefix, afterRevision, listener).start();
     }
 
     public static Subscription listings(
@@ -72,7 +80,7 @@ public abstract class MapWatch implements Subscription {
 
     void request() {
         expect(
-                connection.group().nextEvents(MapFormat.topic(map, prefix), revision),
+                view.nextEvents(MapFormat.topic(map, prefix), revision),
                 page -> {
                     if (page.batches().isEmpty()) {
                         revision = page.throughIndex();
@@ -172,11 +180,12 @@ public abstract class MapWatch implements Subscription {
 
         Changes(
                 Connection connection,
+                GroupClient view,
                 String map,
                 String prefix,
                 long afterRevision,
                 Consumer<MapChange> listener) {
-            super(connection, map, prefix);
+            super(connection, view, map, prefix);
             this.listener = listener;
             revision = afterRevision;
         }
@@ -205,7 +214,7 @@ public abstract class MapWatch implements Subscription {
         private boolean listed;
 
         Listings(Connection connection, String map, String prefix, Consumer<Listing> observer) {
-            super(connection, map, prefix);
+            super(connection, connection.group(), map, prefix);
             this.observer = observer;
         }
 
@@ -214,8 +223,9 @@ public abstract class MapWatch implements Subscription {
             if (listed) {
                 super.request();
             } else {
+                view = HistoryPinning.pin(connection.group());
                 expect(
-                        MapScan.list(connection, map, prefix),
+                        MapScan.list(connection, view, map, prefix),
                         listing -> callBack(() -> replace(listing)));
             }
         }

@@ -32,7 +32,7 @@ final class SessionChannel {
 
     private CompletableFuture<Payload> attempt(Payload command) {
         if (session == null || session.isCompletedExceptionally()) {
-            session = connection.group().openSession();
+            session = connection.openSession();
         }
         CompletableFuture<RaftSession> used = session;
         CompletableFuture<Payload> result = new CompletableFuture<>();

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Encodes and validates the messages of maps. See docs/internals/coordination-data-format.md. */
@@ -122,6 +123,24 @@ public final class MapFormat {
                 out.writeLong(put.lease());
             }
         }
+    }
+
+    /** Returns the leases to which a command may bind keys. */
+    public static List<Long> leasesOf(Payload command) {
+        if (command.byteAt(0) != ID) {
+            return List.of();
+        }
+        Transaction transaction =
+                Wire.decode(
+                        command.from(2),
+                        in -> {
+                            checkName(in.readUTF());
+                            return readTransaction(in);
+                        });
+        return Stream.concat(transaction.onSuccess().stream(), transaction.onFailure().stream())
+                .map(write -> write instanceof Write.Put put ? put.lease() : 0L)
+                .filter(lease -> lease != 0)
+                .toList();
     }
 
     static Transaction readTransaction(DataInputStream in) throws IOException {

@@ -3,11 +3,13 @@ package dev.lockstep.raft.runtime.monitor;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.time.LogClock;
 import dev.lockstep.raft.spi.Clock;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupView {
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
+    private volatile @Nullable UUID history;
     private volatile long lastIndex;
     private volatile long commitIndex;
     private volatile long appliedIndex;
@@ -41,6 +44,11 @@ public final class GroupView {
     /** Returns the configuration, or null before bootstrap. */
     public @Nullable Configuration configuration() {
         return configuration;
+    }
+
+    /** Returns the UUID of the bootstrap record, or null until that record is complete. */
+    public @Nullable UUID history() {
+        return history;
     }
 
     public long lastIndex() {
@@ -98,6 +106,10 @@ public final class GroupView {
      * costs much more than a read.
      */
     public void update(RaftCore core, int unfinished) {
+        if (history == null) {
+            Founding founding = core.foundingState().founding();
+            history = founding != null && founding.complete() ? founding.uuid() : null;
+        }
         long last = core.last().index();
         if (lastIndex != last) {
             lastIndex = last;

@@ -1,0 +1,120 @@
+package dev.lockstep.raft.coordination.client;
+
+import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.HistoryChanged;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionExpired;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.HistoryPinning;
+import dev.lockstep.raft.node.RaftSession;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the commands that name leases to one history of the group only, because in another the same
+ * IDs belong to other clients. Thread-safe.
+ *
+ * <p>Hosts of earlier versions do not report their history. The commands then use a session, whose
+ * random ID a group that was created again does not know.
+ */
+final class LeaseChannel {
+    private static final Payload NO_OP = LeaseTable.renew(List.of());
+
+    private final GroupClient group;
+    private final GroupClient pinned;
+    private final @Nullable RaftSession session;
+    private volatile boolean ended;
+
+    private LeaseChannel(GroupClient group, GroupClient pinned, @Nullable RaftSession session) {
+        this.group = group;
+        this.pinned = pinned;
+        this.session = session;
+    }
+
+    static CompletableFuture<LeaseChannel> open(GroupClient group) {
+        GroupClient pinned = HistoryPinning.pin(group);
+        CompletableFuture<LeaseChannel> plain =
+                CompletableFuture.completedFuture(new LeaseChannel(group, pinned, null));
+        if (!(group instanceof HistoryPinning) || group.history().isPresent()) {
+            return plain;
+        }
+        // Only a response shows whether the hosts report their history.
+        return pinned.propose(NO_OP)
+                .thenCompose(
+                        response ->
+                                pinned.history().isPresent()
+                                        ? plain
+                                        : pinned.openSession()
+                                                .thenApply(
+                                                        open ->
+                                                                new LeaseChannel(
+                                                                        group, pinned, open)));
+    }
+
+    /** Returns a channel of the same history that ends when another client meets a new one. */
+    @SuppressWarnings("ReferenceEquality")
+    LeaseChannel seenFrom(GroupClient other) {
+        return other == group ? this : new LeaseChannel(other, pinned, null);
+    }
+
+    @Nullable UUID history() {
+        return pinned.history().orElse(null);
+    }
+
+    /** Returns whether this channel's lease IDs may have another meaning in the group by now. */
+    boolean hasEnded() {
+        UUID own = history();
+        return ended || (own != null && !own.equals(group.history().orElse(own)));
+    }
+
+    void end() {
+        ended = true;
+    }
+
+    /** Makes one attempt at a command, and returns the body of its response. */
+    CompletableFuture<Payload> propose(Payload command) {
+        CompletableFuture<Payload> body = new CompletableFuture<>();
+        Connection.when(
+                (session == null ? pinned.propose(command) : session.propose(command))
+                        .thenApply(Wire::body),
+                body::complete,
+                failure -> {
+                    if (endsChannel(failure)) {
+                        ended = true;
+                    }
+                    body.completeExceptionally(failure);
+                });
+        return body;
+    }
+
+    private static boolean endsChannel(Throwable failure) {
+        return failure instanceof HistoryChanged
+                || failure instanceof SessionExpired
+                || (failure instanceof NotDone notDone
+                        && notDone.reason() == NotDone.Reason.SESSION_EXPIRED);
+    }
+
+    /** Completes once {@link #hasEnded} accounts for the history that the group has now. */
+    CompletableFuture<Void> verify() {
+        if (session == null || ended) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.allOf(
+                propose(NO_OP)
+                        .exceptionallyCompose(
+                                failure ->
+                                        ended
+                                                ? CompletableFuture.completedFuture(Payload.EMPTY)
+                                                : CompletableFuture.failedFuture(failure)));
+    }
+
+    void close() {
+        if (session != null) {
+            session.close();
+        }
+    }
+}
