@@ -33,6 +33,11 @@ public final class KvNode implements AutoCloseable {
     /** The highest version of operations and snapshots that this server supports. */
     static final int APPLICATION_VERSION = 2;
 
+    /** The time that the server and the host share to stop. */
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+
+    private static final Duration MIN_HOST_TIMEOUT = Duration.ofSeconds(10);
+
     private final RaftHost host;
     private final RaftGroup group;
     private final KvServer server;
@@ -197,11 +202,20 @@ public final class KvNode implements AutoCloseable {
         return http == null ? 0 : http.port();
     }
 
-    /** Stops the node. HTTP stops last, so that it reports "not ready" while the host closes. */
+    /**
+     * Answers the accepted requests of Redis clients, and then closes the host. HTTP stops last, so
+     * that it reports "not ready" meanwhile.
+     */
     @Override
     public void close() throws IOException {
+        long startNanos = System.nanoTime();
+        AdminServer admin = host.extension(AdminServer.class);
+        if (admin != null) {
+            admin.addReadinessCheck(() -> List.of("the node is stopping"));
+        }
         memoryLimit.close();
         server.close();
-        host.close();
+        Duration left = STOP_TIMEOUT.minusNanos(System.nanoTime() - startNanos);
+        host.close(left.compareTo(MIN_HOST_TIMEOUT) > 0 ? left : MIN_HOST_TIMEOUT);
     }
 }

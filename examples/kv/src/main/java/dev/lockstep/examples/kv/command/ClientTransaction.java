@@ -61,6 +61,11 @@ public final class ClientTransaction {
         return memoryBytes;
     }
 
+    /** Returns whether the client has sent WATCH or MULTI, and not yet ended the transaction. */
+    public boolean isOpen() {
+        return queue != null || !watches.isEmpty() || watchFailed;
+    }
+
     /** Leaves MULTI and forgets the watched keys. */
     public void reset() {
         watches = new LinkedHashMap<>();

@@ -9,6 +9,7 @@ import dev.lockstep.examples.kv.protocol.ErrorReplies;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
@@ -24,6 +25,7 @@ import io.netty.util.concurrent.Future;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -70,8 +72,14 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
 
     private @Nullable PipelineBatch batch;
 
-    /** Whether the current batch is waiting for a result. */
-    private boolean inFlight;
+    /** The result that the current batch is waiting for, if any. */
+    private @Nullable CompletableFuture<ReplyMemory.Reservation> inFlight;
+
+    /** Null until the server stops. */
+    private @Nullable StopPhase stopPhase;
+
+    /** How many of the waiting requests were read before the server began to stop. */
+    private int acceptedRequests;
 
     /** Set after a protocol error. Later requests are ignored. */
     private boolean broken;
@@ -134,11 +142,15 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
      * pauses or resumes reading from the socket.
      */
     private void advance(ChannelHandlerContext context) {
-        while (!inFlight && !closing && context.channel().isWritable() && hasReplyBudget()) {
+        while (inFlight == null
+                && !closing
+                && mayStartBatches()
+                && context.channel().isWritable()
+                && hasReplyBudget()) {
             PipelineBatch current = batch;
             if (current != null) {
                 submit(context, current);
-            } else if (!waiting.isEmpty()) {
+            } else if (hasNextRequest()) {
                 PipelineBatch next = nextBatch();
                 batch = next;
                 if (!next.startsWithOperation()) {
@@ -148,12 +160,48 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                 break;
             }
         }
+        if (stopPhase != null && inFlight == null && !closing && !hasWorkBeforeStop()) {
+            closing = true;
+            waiting.clear();
+            LingeringClose.start(context.channel());
+        }
         context.flush();
         share.set(closing ? 0 : waitingBytes + session.transaction().memoryBytes());
         boolean hasCapacity = waitingBytes < MAX_WAITING_BYTES && context.channel().isWritable();
         if (!closing && context.channel().config().isAutoRead() != hasCapacity) {
             context.channel().config().setAutoRead(hasCapacity);
         }
+    }
+
+    private boolean mayStartBatches() {
+        return stopPhase == null || stopPhase == StopPhase.FINISH_ACCEPTED;
+    }
+
+    private boolean acceptsNextRequest() {
+        return stopPhase == null || acceptedRequests > 0 || session.transaction().isOpen();
+    }
+
+    private boolean hasNextRequest() {
+        return !waiting.isEmpty() && acceptsNextRequest();
+    }
+
+    private boolean hasWorkBeforeStop() {
+        return mayStartBatches() && (batch != null || acceptsNextRequest());
+    }
+
+    private void stop(ChannelHandlerContext context, StopPhase phase) {
+        stopPhase = phase;
+        switch (phase) {
+            case FINISH_ACCEPTED -> acceptedRequests = waiting.size();
+            case FINISH_IN_FLIGHT -> session.close(); // ends a WAIT
+            case ABANDON_IN_FLIGHT -> {
+                if (inFlight != null) {
+                    inFlight.completeExceptionally(
+                            new OutcomeUnknown("this node stopped before it had the result"));
+                }
+            }
+        }
+        advance(context);
     }
 
     /**
@@ -168,13 +216,14 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         PipelineBatch next = new PipelineBatch();
         int bytes = session.transaction().logBytes();
         long answerBytes = 0;
-        while (!waiting.isEmpty() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
+        while (hasNextRequest() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
             int weight = waiting.element().logBytes();
             if (next.size() > 0 && bytes + weight > maxBatchBytes) {
                 break;
             }
             bytes += weight;
             ClientRequest request = waiting.remove();
+            acceptedRequests = Math.max(0, acceptedRequests - 1);
             waitingBytes -= request.memoryBytes();
             Step step = stepOf(request);
             if (step instanceof Step.Immediate known) {
@@ -206,28 +255,27 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // fails only after the event loop stops
     private void submit(ChannelHandlerContext context, PipelineBatch current) {
-        inFlight = true;
-        current.submit(store, session)
-                .whenCompleteAsync(
-                        (reserved, failure) -> {
-                            inFlight = false;
-                            try {
-                                if (failure == null) {
-                                    write(
-                                            context,
-                                            current,
-                                            reserved.bytes(),
-                                            out -> current.writeReplies(reserved.replies(), out));
-                                } else {
-                                    String error = ErrorReplies.of(failure);
-                                    write(context, current, 0, out -> current.fail(error, out));
-                                }
-                                advance(context);
-                            } catch (RuntimeException | Error e) {
-                                exceptionCaught(context, e); // the future would hide it
-                            }
-                        },
-                        context.executor());
+        inFlight = current.submit(store, session);
+        inFlight.whenCompleteAsync(
+                (reserved, failure) -> {
+                    inFlight = null;
+                    try {
+                        if (failure == null) {
+                            write(
+                                    context,
+                                    current,
+                                    reserved.bytes(),
+                                    out -> current.writeReplies(reserved.replies(), out));
+                        } else {
+                            String error = ErrorReplies.of(failure);
+                            write(context, current, 0, out -> current.fail(error, out));
+                        }
+                        advance(context);
+                    } catch (RuntimeException | Error e) {
+                        exceptionCaught(context, e); // the future would hide it
+                    }
+                },
+                context.executor());
     }
 
     /**
@@ -284,12 +332,16 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     }
 
     /**
-     * Disconnects a client that has stopped reading: it is either dead or holding memory that
-     * others need.
+     * Follows the server's stop, and disconnects a client that has stopped reading: it is either
+     * dead or holding memory that others need.
      */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof StopPhase phase) {
+            stop(context, phase);
+            return;
+        }
         ChannelOutboundBuffer unsent = context.channel().unsafe().outboundBuffer();
         // The first idle event fires even if the write has made progress.
         if (event instanceof IdleStateEvent idle

@@ -208,11 +208,23 @@ public final class KvServer implements AutoCloseable {
         return ((InetSocketAddress) listening.localAddress()).getPort();
     }
 
-    /** Closes all connections and releases the port. The group stays open. */
+    /**
+     * Releases the port, answers the requests that have been accepted, and closes all connections.
+     * Takes at most about 8 seconds; see {@link StopPhase}. The group stays open.
+     */
     @Override
-    public void close() {
+    public synchronized void close() {
+        if (loops.isShuttingDown()) {
+            return;
+        }
         ticker.close();
         listening.close().awaitUninterruptibly();
+        // The last accepted connections join the group in tasks that are already queued.
+        loops.forEach(loop -> loop.submit(() -> {}).awaitUninterruptibly());
+        for (StopPhase phase : StopPhase.values()) {
+            channels.forEach(channel -> channel.pipeline().fireUserEventTriggered(phase));
+            channels.newCloseFuture().awaitUninterruptibly(phase.limit.toMillis());
+        }
         channels.close().awaitUninterruptibly();
         loops.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
     }
