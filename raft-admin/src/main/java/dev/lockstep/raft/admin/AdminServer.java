@@ -192,12 +192,17 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         }
     }
 
-    /** Closes the port and aborts running downloads. Closing again has no effect. */
+    /**
+     * Closes the port, and waits up to 3 seconds for the responses to accepted requests. After
+     * that, it reports running requests as unknown and aborts downloads. Closing again has no
+     * effect.
+     */
     @Override
     public void close() {
         if (closed.getAndSet(true)) {
             return;
         }
+        stop();
         if (http != null) {
             http.close();
         }

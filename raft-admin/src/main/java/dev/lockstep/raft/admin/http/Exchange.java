@@ -72,6 +72,24 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         var unused = channel.close();
     }
 
+    /** Limits the wait for a request that has not arrived yet, because the server is closing. */
+    void expectRequestWithin(Duration limit) {
+        if (!received) {
+            setDeadline(limit, this::disconnect);
+        }
+    }
+
+    /** Answers a request that is still running, because the server cannot wait any longer. */
+    void abandon() {
+        if (received && !responded) {
+            finish(
+                    Response.unknownOutcome(
+                            503,
+                            "CLOSED",
+                            "the endpoint closed while the request was running; check the status before retrying"));
+        }
+    }
+
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         setDeadline(shared.timeouts().request(), this::disconnect);

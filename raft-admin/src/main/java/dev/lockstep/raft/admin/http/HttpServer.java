@@ -19,8 +19,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -42,6 +44,8 @@ public final class HttpServer implements AutoCloseable {
     static final int MAX_CONNECTIONS = 256;
     private static final int MAX_LINE_BYTES = 4 << 10;
     private static final int MAX_HEADER_BYTES = 8 << 10;
+    private static final Duration CLOSING_REQUEST_LIMIT = Duration.ofSeconds(1);
+    private static final Duration DRAIN_LIMIT = Duration.ofSeconds(3);
     private static final Logger LOG = LoggerFactory.getLogger(HttpServer.class);
 
     private final EventLoopGroup loop;
@@ -50,6 +54,7 @@ public final class HttpServer implements AutoCloseable {
     private final ScheduledExecutorService tlsWork;
     private final @Nullable ClientPortTls tls;
     private final Exchange.Shared shared;
+    private volatile @Nullable Channel listener;
 
     /** Oldest first. Confined to the event loop. */
     private final Set<Exchange> open = new LinkedHashSet<>();
@@ -127,7 +132,7 @@ public final class HttpServer implements AutoCloseable {
                                     bound.cause().getMessage()),
                     bound.cause());
         }
-        channels.add(bound.channel());
+        listener = bound.channel();
         return ((InetSocketAddress) bound.channel().localAddress()).getPort();
     }
 
@@ -158,12 +163,29 @@ public final class HttpServer implements AutoCloseable {
                         exchange);
     }
 
-    /** Closes the port and all connections. */
+    /** Closes the port, gives the open connections a limited time to finish, and closes them. */
     @Override
-    public void close() {
+    public synchronized void close() {
+        if (loop.isShuttingDown()) {
+            return;
+        }
+        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        loop.execute(() -> drain(drained));
+        if (!drained.completeOnTimeout(false, DRAIN_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join()) {
+            loop.execute(() -> List.copyOf(open).forEach(Exchange::abandon));
+        }
         channels.close().awaitUninterruptibly(5, TimeUnit.SECONDS);
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
         streams.shutdown();
         tlsWork.shutdown();
+    }
+
+    private void drain(CompletableFuture<Boolean> drained) {
+        if (listener != null) {
+            var unused = listener.close();
+        }
+        open.forEach(exchange -> exchange.expectRequestWithin(CLOSING_REQUEST_LIMIT));
+        channels.newCloseFuture().addListener(closed -> drained.complete(true));
     }
 }

@@ -110,6 +110,46 @@ class HttpServerTest {
     }
 
     @Test
+    void closeAnswersAcceptedRequestsAfterReleasingThePort() throws IOException {
+        start();
+        Socket late = send("GET /live");
+        Socket running = send(request("POST /change", TOKEN + JSON));
+        await().until(() -> changes.get() == 1);
+
+        CompletableFuture<Void> closed = CompletableFuture.runAsync(server::close);
+        await().pollInterval(Duration.ofMillis(10)).until(this::refusesConnections);
+        late.getOutputStream().write(request("", "").getBytes(UTF_8));
+        result.complete(Response.json(200, Map.of()));
+
+        assertThat(read(running)).startsWith("HTTP/1.1 200");
+        assertThat(read(late)).startsWith("HTTP/1.1 200");
+        closed.join();
+    }
+
+    @Test
+    @Tag("slow")
+    void closeReportsARequestThatDoesNotEndAsUnknown() throws IOException {
+        start();
+        Socket silent = send("");
+        Socket running = send(request("POST /change", TOKEN + JSON));
+        await().until(() -> changes.get() == 1);
+
+        server.close();
+
+        assertThat(read(running)).startsWith("HTTP/1.1 503").contains("UNKNOWN");
+        assertThat(read(silent)).isEmpty();
+    }
+
+    private boolean refusesConnections() {
+        try {
+            new Socket(InetAddress.getLoopbackAddress(), port).close();
+            return false;
+        } catch (IOException refused) {
+            return true;
+        }
+    }
+
+    @Test
     void internalErrorReturns500() throws IOException {
         start();
         routes.put(
@@ -218,6 +258,7 @@ class HttpServerTest {
     }
 
     @Test
+    @Tag("slow")
     void downloadsAreLimitedAndEndWithTheServer() throws Exception {
         start();
         failingDownload(-1, Long.MAX_VALUE);
