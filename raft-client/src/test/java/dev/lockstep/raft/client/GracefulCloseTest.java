@@ -5,6 +5,10 @@ import static dev.lockstep.raft.client.TestCluster.seeded;
 import static dev.lockstep.raft.client.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.client.wire.Address;
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
@@ -12,7 +16,11 @@ import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -66,6 +75,50 @@ class GracefulCloseTest {
         closing.close();
 
         assertThat(lost.get().asLong()).isEqualTo(2);
+    }
+
+    @Test
+    void clientThatStaysConnectedIsRejectedAfterTheFinalFailure() throws Exception {
+        cluster.start("n1");
+        Address address = Address.parse(cluster.serve("n1", ClientServer.builder()));
+        try (Socket socket = new Socket(address.host(), address.port())) {
+            send(socket, 0, new Request.Hello(FrameHandler.VERSION, ""));
+            receiveUntil(socket, Response.Done.class);
+            var closed = CompletableFuture.runAsync(cluster.servers.get("n1")::close);
+            receiveUntil(socket, Response.Failure.class);
+
+            send(socket, 1, new Request.Propose("g", 1, X));
+
+            assertThat(receiveUntil(socket, Response.Failure.class).isRetryable()).isTrue();
+            closed.get();
+        }
+        assertThat(cluster.local("n1").read(Payload.EMPTY).get().asLong()).isZero();
+    }
+
+    private static void send(Socket socket, long id, Request request) throws IOException {
+        ByteBuf body = Unpooled.buffer().writeLong(id);
+        request.writeTo(body);
+        CRC32C crc = new CRC32C();
+        crc.update(body.nioBuffer());
+        ByteBuf frame =
+                Unpooled.buffer()
+                        .writeInt(body.readableBytes())
+                        .writeInt((int) crc.getValue())
+                        .writeBytes(body);
+        frame.readBytes(socket.getOutputStream(), frame.readableBytes());
+    }
+
+    private static <T> T receiveUntil(Socket socket, Class<T> type) throws IOException {
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        while (true) {
+            byte[] frame = in.readNBytes(Integer.BYTES + in.readInt());
+            Response response =
+                    Response.read(
+                            Unpooled.wrappedBuffer(frame).skipBytes(Integer.BYTES + Long.BYTES));
+            if (type.isInstance(response)) {
+                return type.cast(response);
+            }
+        }
     }
 
     @Test

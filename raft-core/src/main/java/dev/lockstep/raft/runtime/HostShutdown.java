@@ -131,9 +131,10 @@ final class HostShutdown {
     private static void closeNext(Queue<GroupHandle> waiting, CoreLoop host) {
         GroupHandle next = waiting.poll();
         if (next != null) {
+            CompletableFuture<Void> unusedStop = next.lifecycle().close();
             CompletableFuture<Void> unusedNext =
                     next.lifecycle()
-                            .close()
+                            .handedOver()
                             .thenRunAsync(() -> closeNext(waiting, host), host::post);
         }
     }

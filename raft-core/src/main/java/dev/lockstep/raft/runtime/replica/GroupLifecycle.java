@@ -29,6 +29,8 @@ public final class GroupLifecycle {
     /** The interval at which a closing replica checks for pending requests. */
     private static final long DRAIN_POLL_NANOS = 2_000_000;
 
+    private static final long MAX_LINGER_NANOS = 250_000_000;
+
     private final GroupId group;
     private final CoreLoop host;
     private final GroupTurn turn;
@@ -36,6 +38,7 @@ public final class GroupLifecycle {
     private final PendingBytes pendingBytes;
     private final long timeoutNanos;
     private final long transferTimeoutNanos;
+    private final long lingerNanos;
     private final EventFeed events;
     private final Runnable whenClosed;
     private final GroupListeners listeners;
@@ -52,9 +55,13 @@ public final class GroupLifecycle {
 
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+    private final CompletableFuture<Void> handedOver = new CompletableFuture<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
     private volatile boolean isStopped;
     private boolean abortAnnounced;
+
+    /** Whether another replica has forwarded a proposal to this one. Confined to the core loop. */
+    private boolean servesForwarders;
 
     /**
      * Creates the lifecycle. {@code whenClosed} runs on the core loop once the group may be
@@ -76,6 +83,7 @@ public final class GroupLifecycle {
         this.pendingBytes = pendingBytes;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.transferTimeoutNanos = options.electionTimeout().multipliedBy(2).toNanos();
+        this.lingerNanos = Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);
         this.events = events;
         this.whenClosed = whenClosed;
         this.listeners = new GroupListeners(group, turn::post);
@@ -97,6 +105,14 @@ public final class GroupLifecycle {
     /** Returns a future that completes on the core loop when the replica has stopped. */
     public CompletableFuture<Void> stopped() {
         return stopped;
+    }
+
+    /**
+     * Returns a future that completes on the core loop when a closing replica causes no more work
+     * for its peers: it has stopped, or only waits to redirect late proposals.
+     */
+    public CompletableFuture<Void> handedOver() {
+        return handedOver;
     }
 
     /**
@@ -179,6 +195,7 @@ public final class GroupLifecycle {
                         isStopped = true;
                         whenClosed.run();
                         stopped.complete(null);
+                        handedOver.complete(null);
                     }
                 });
     }
@@ -222,6 +239,10 @@ public final class GroupLifecycle {
     /** Returns whether the given replica is the open one. */
     boolean isCurrent(Replica other) {
         return replica == other;
+    }
+
+    void proposalForwarded() {
+        servesForwarders = true;
     }
 
     public void opened(Replica open) {
@@ -293,15 +314,15 @@ public final class GroupLifecycle {
         } else if (replica.awaitsSuccessor()) {
             host.after(DRAIN_POLL_NANOS, () -> transferLeadership(untilNanos));
         } else if (replica.leads()) {
-            Waiter<NodeId> handedOver = new Waiter<>(Runnable::run);
+            Waiter<NodeId> successor = new Waiter<>(Runnable::run);
             CompletableFuture<Void> unusedEnd =
-                    handedOver
+                    successor
                             .future()
                             .handle((next, cause) -> null)
                             .thenRun(() -> afterTransfer(untilNanos));
-            replica.requests.transfer(null, untilNanos, handedOver);
+            replica.requests.transfer(null, untilNanos, successor);
         } else {
-            drain();
+            lingerAndDrain();
         }
     }
 
@@ -309,6 +330,19 @@ public final class GroupLifecycle {
     private void afterTransfer(long untilNanos) {
         if (replica != null && replica.awaitsSuccessor()) {
             transferLeadership(untilNanos);
+        } else {
+            lingerAndDrain();
+        }
+    }
+
+    /**
+     * Keeps a former leader running for a moment. A follower that has not yet heard of the
+     * successor still forwards proposals here, and without a rejection their outcome is unknown.
+     */
+    private void lingerAndDrain() {
+        if (servesForwarders && replica != null && !replica.leads()) {
+            handedOver.complete(null);
+            host.after(lingerNanos, this::drain);
         } else {
             drain();
         }

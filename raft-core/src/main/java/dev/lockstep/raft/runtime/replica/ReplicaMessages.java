@@ -60,6 +60,9 @@ final class ReplicaMessages {
 
     private void receive(ReplicaId from, Message message) {
         replica.quiescence().applyPendingSuspicion();
+        if (message instanceof ForwardProposal) {
+            replica.handle.lifecycle().proposalForwarded();
+        }
         if (message instanceof RequestChange request) {
             replica.admin.changeFor(
                     new Ticket(from, request.id()),
