@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -122,7 +123,8 @@ final class GroupOpener {
         List<Request> all = new ArrayList<>();
         while (all.size() < MAX_BATCH && !waiting.isEmpty()) {
             Request next = waiting.remove();
-            if (!next.isClosed()) { // a closed group may already have been removed
+            // A closed group may already have been removed.
+            if (!next.isClosed() && !haltIfFound(next) && !haltIfRecorded(next)) {
                 all.add(next);
             }
         }
@@ -141,6 +143,36 @@ final class GroupOpener {
         if (!waiting.isEmpty()) {
             schedule();
         }
+    }
+
+    /** Halts a group whose state this process has found to be untrustworthy. */
+    private boolean haltIfFound(Request request) {
+        CompletableFuture<Fault> report = writer.faults().found(request.group());
+        if (report != null) {
+            haltWith(report, request);
+        }
+        return report != null;
+    }
+
+    /** Halts a group whose state an earlier process found to be untrustworthy. */
+    private boolean haltIfRecorded(Request request) {
+        try {
+            Fault fault = store.recordedFault(request.group());
+            if (fault == null) {
+                return false;
+            }
+            notOpened(request.handle(), fault, new StorageException(fault));
+        } catch (Throwable e) {
+            JvmErrors.rethrow(e);
+            notOpened(request.handle(), OpeningFaults.of(e), e);
+        }
+        return true;
+    }
+
+    private void haltWith(CompletableFuture<Fault> report, Request request) {
+        CompletableFuture<Void> unusedReport =
+                report.thenAccept(
+                        fault -> notOpened(request.handle(), fault, new StorageException(fault)));
     }
 
     private void createReplicas(List<Request> all) {
@@ -185,7 +217,12 @@ final class GroupOpener {
                     .turn()
                     .post(() -> start(found.withOwnState(state.reached()), state, request));
         } catch (StorageException e) {
-            notOpened(request.handle(), e.fault(), e);
+            if (e.fault().code() == Fault.Code.LOG_REVERTED) {
+                // The store is the only evidence, and the log's other groups have none.
+                haltWith(writer.faults().recordForDirectory(e.fault()), request);
+            } else {
+                notOpened(request.handle(), e.fault(), e);
+            }
         } catch (Throwable e) {
             JvmErrors.rethrowOutOfMemory(e);
             notOpened(request.handle(), OpeningFaults.stateNotOpened(request.group(), e), e);
@@ -208,7 +245,8 @@ final class GroupOpener {
     /** Starts the replica on its core loop, or fails its queued requests. */
     private void start(
             RecoveredReplica recovered, @Nullable DurableMachineState state, Request request) {
-        if (request.isClosed()) {
+        // A fault of the directory may have been found since the replica was recovered.
+        if (request.isClosed() || haltIfFound(request)) {
             return;
         }
         GroupId group = request.group();

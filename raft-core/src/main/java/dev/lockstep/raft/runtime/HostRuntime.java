@@ -230,6 +230,7 @@ public final class HostRuntime {
                                 hostLoops.first().failureDetector(),
                                 attributes,
                                 store,
+                                writer.faults(),
                                 listener),
                         failStop));
         rollback.started(transport::close);

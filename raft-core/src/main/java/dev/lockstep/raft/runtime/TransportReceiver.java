@@ -6,6 +6,7 @@ import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.Envelope;
@@ -16,6 +17,7 @@ import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.Transport;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -31,6 +33,7 @@ final class TransportReceiver implements Transport.Receiver {
     private final HostFailureDetector failureDetector;
     private final AttributeExchange attributes;
     private final LogStore store;
+    private final FaultRecorder faults;
     private final RaftListener listener;
 
     TransportReceiver(
@@ -38,11 +41,13 @@ final class TransportReceiver implements Transport.Receiver {
             HostFailureDetector failureDetector,
             AttributeExchange attributes,
             LogStore store,
+            FaultRecorder faults,
             RaftListener listener) {
         this.loops = loops;
         this.failureDetector = failureDetector;
         this.attributes = attributes;
         this.store = store;
+        this.faults = faults;
         this.listener = listener;
     }
 
@@ -122,6 +127,14 @@ final class TransportReceiver implements Transport.Receiver {
 
     @Override
     public void refused(@Nullable NodeId peer, Fault fault) {
-        loops.first().post(() -> listener.peerRefused(peer, fault));
+        Runnable report = () -> loops.first().post(() -> listener.peerRefused(peer, fault));
+        if (store.identity().isRejectedBy(fault)) {
+            // Other peers may not know better, and this one forgets after enough restarts.
+            CompletableFuture<Void> unusedReport =
+                    faults.recordForDirectory(new Fault(Fault.Code.LOG_REVERTED, fault.message()))
+                            .thenRun(report);
+        } else {
+            report.run();
+        }
     }
 }

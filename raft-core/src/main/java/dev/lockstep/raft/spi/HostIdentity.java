@@ -83,8 +83,7 @@ public record HostIdentity(
         if (boot > seen.boot ? mayComeAfter(seen) : isSameBoot(seen)) {
             return null;
         }
-        String connection =
-                "node " + node + " connected with boot " + boot + " of directory " + incarnation;
+        String connection = connection();
         return boot != seen.boot
                 ? new Fault(
                         Fault.Code.LOG_REVERTED,
@@ -119,6 +118,21 @@ public record HostIdentity(
                                 + "lacks what the other acknowledged, so messages from the "
                                 + "later one are rejected. Stop the process that runs on the "
                                 + "copy, and delete the copy.");
+    }
+
+    /**
+     * Returns whether a refusal carries a {@linkplain #conflictWith conflict} of this very boot,
+     * which means that a peer has seen another copy of this directory in use.
+     */
+    public boolean isRejectedBy(Fault refusal) {
+        return (refusal.code() == Fault.Code.LOG_REVERTED
+                        || refusal.code() == Fault.Code.WRONG_PEER)
+                && refusal.message().contains(connection());
+    }
+
+    /** Part of the wire format: every version names the rejected boot in these words. */
+    private String connection() {
+        return "node " + node + " connected with boot " + boot + " of directory " + incarnation;
     }
 
     private boolean isSameBoot(HostIdentity seen) {

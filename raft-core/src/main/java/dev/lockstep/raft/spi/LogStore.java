@@ -2,6 +2,7 @@ package dev.lockstep.raft.spi;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
@@ -75,7 +76,8 @@ public interface LogStore extends AutoCloseable {
 
     /**
      * Deletes a replica's entries, term, vote and snapshots, after which {@link #append} rejects
-     * its writes. Does nothing if the group is not stored. Called on the log thread.
+     * its writes, and then clears the group's {@link #recordedFault}. Does nothing if the group has
+     * neither a replica nor a fault. Called on the log thread.
      *
      * <p>The group may still count on the deleted replica, so a later call to {@link #replica} must
      * create a new incarnation with {@link RecoveredReplica#beganAnew} set.
@@ -212,6 +214,30 @@ public interface LogStore extends AutoCloseable {
      */
     default boolean isFreeing() {
         return false;
+    }
+
+    /**
+     * Durably records that stored state cannot be trusted. The host does not start a replica while
+     * {@link #recordedFault} returns a fault. Called on the log thread, and again after a failure.
+     * It should work on a full disk and after a failed {@link #sync}.
+     *
+     * @param group the replica's group, or {@code null} for every group, whether it is stored or
+     *     not
+     * @throws IOException if the record may not be durable
+     * @throws UnsupportedOperationException by default. The host then remembers the fault only
+     *     until it stops, and says so in the fault's message
+     */
+    default void recordFault(@Nullable GroupId group, Fault fault) throws IOException {
+        throw new UnsupportedOperationException("this store does not record faults");
+    }
+
+    /**
+     * Returns a fault that was {@linkplain #recordFault recorded} for the group or for every group,
+     * or {@code null} (the default) if there is none or the group has been {@linkplain #remove
+     * removed} since. Called on the log thread.
+     */
+    default @Nullable Fault recordedFault(GroupId group) {
+        return null;
     }
 
     /** Returns the durable record of peers' boots. The default is {@link PeerBoots#NONE}. */

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage;
 
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
@@ -8,6 +9,8 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.io.DirectoryLock;
 import dev.lockstep.raft.storage.io.FileNames;
+import dev.lockstep.raft.storage.io.FileSystemDisk;
+import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.storage.meta.PeersFile;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
@@ -29,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * locks it and writes to it.
  */
 public final class StorageInspection {
+    private static final long SKIPPED_BOOTS = 1_000_000;
+
     private StorageInspection() {}
 
     /**
@@ -72,6 +77,60 @@ public final class StorageInspection {
      */
     public static List<HostIdentity> peers(Disk disk, ClusterId cluster) throws IOException {
         return PeersFile.read(disk, cluster).boots();
+    }
+
+    /** Returns the fault recorded for every group of the directory, or null if there is none. */
+    public static @Nullable Fault directoryFault(Disk disk) throws IOException {
+        return faults(disk).ofDirectory();
+    }
+
+    /** Returns the recorded fault that stops a group's replica, or null if there is none. */
+    public static @Nullable Fault recordedFault(Disk disk, GroupId group) throws IOException {
+        return faults(disk).of(group);
+    }
+
+    /** Returns the names of the files that record faults. A copy of the state must include them. */
+    public static List<String> faultFiles(Disk disk) throws IOException {
+        return faults(disk).names();
+    }
+
+    /**
+     * Declares that stored state can be trusted despite its recorded faults. Unlike the other
+     * methods that take a disk, this one writes, and needs the exclusive lock. The change is
+     * durable on return.
+     *
+     * <p>If the whole directory has a fault, its boot number is raised far beyond any that peers
+     * have seen. They then accept this directory, and reject its other copies.
+     *
+     * @param group the group whose faults to clear, or null for all faults
+     */
+    public static void clearFaults(Disk disk, @Nullable GroupId group) throws IOException {
+        FaultFiles faults = faults(disk);
+        HostIdentity last = IdentityFile.read(disk);
+        if (last != null && faults.ofDirectory() != null) {
+            IdentityFile.write(
+                    disk,
+                    new HostIdentity(
+                            last.cluster(),
+                            last.node(),
+                            last.incarnation(),
+                            last.boot() + SKIPPED_BOOTS,
+                            last.bootNonce()));
+        }
+        if (group == null) {
+            faults.clearAll();
+        } else {
+            faults.clear(group);
+        }
+    }
+
+    /** Returns the disk of a data directory, for {@link #clearFaults}. */
+    public static Disk writableDisk(Path directory) throws IOException {
+        return FileSystemDisk.in(directory.toRealPath());
+    }
+
+    private static FaultFiles faults(Disk disk) throws IOException {
+        return new FaultFiles(disk, disk.list());
     }
 
     /**

@@ -23,6 +23,7 @@ final class CoverageGoals {
             List.of(
                     "full disk: a vote is written",
                     "group removed though its log names it",
+                    "halted replica stays halted after a restart",
                     "joint configuration left by a successor",
                     "load: caught up from the log");
 

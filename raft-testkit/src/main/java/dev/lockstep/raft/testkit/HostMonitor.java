@@ -113,6 +113,10 @@ final class HostMonitor implements RaftListener {
     public void roleChanged(GroupId of, Role role, long term, @Nullable NodeId leader) {
         time.trace().add(term * 31 + role.name().hashCode());
         running = true;
+        Fault forgotten = machine.recordedFault().fault();
+        if (forgotten != null) {
+            time.fail(new SimulationError(node + " runs again although it reported " + forgotten));
+        }
         if (role != Role.FOUNDING && role != Role.HALTED) {
             machine.founded();
         }
@@ -259,6 +263,12 @@ final class HostMonitor implements RaftListener {
     @Override
     public void halted(GroupId of, Fault fault) {
         time.recent().note(() -> node + " halts: " + fault);
+        if (!machine.isRemoving()) {
+            if (machine.recordedFault().fault() != null) {
+                time.sometimes().hit("halted replica stays halted after a restart");
+            }
+            machine.recordedFault().reported(fault, sawInjectedError() || sawDiskFull());
+        }
         stoppedBy(fault, new SimulationError("the replica halted"));
         checker.halted(of, fault);
     }
@@ -286,7 +296,8 @@ final class HostMonitor implements RaftListener {
             // it.
             boolean again =
                     fault.code() == Fault.Code.STORAGE_FAILED && sawInjectedError()
-                            || FOUND_AGAIN.contains(fault.code()) && running;
+                            || FOUND_AGAIN.contains(fault.code()) && running
+                            || machine.recordedFault().awaitsRestart();
             time.sometimes().hit("damaged disk refused: " + fault.code());
             time.recent().note(() -> node + " stopped on a corrupt disk: " + fault);
             stopped = true;

@@ -178,6 +178,7 @@ final class RecoveryPhases {
             machine.disk().setCapacity(Long.MAX_VALUE);
             machine.disk().setReadOnly(false);
             machine.hold(false);
+            machine.recordedFault().clearAtEveryBoot();
             SimulatedProcess process = machine.process();
             if (process != null) {
                 process.resume();

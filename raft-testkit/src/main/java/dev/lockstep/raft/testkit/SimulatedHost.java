@@ -96,6 +96,9 @@ final class SimulatedHost {
     }
 
     private void start(Disk mounted, SeededRandom random, int life) throws IOException {
+        if (machine.wasFlipped()) {
+            machine.recordedFault().clearIfDue(mounted);
+        }
         boolean onSecondLoop = random.fork("loop " + life).nextBoolean();
         Storage storage =
                 cluster.safety()

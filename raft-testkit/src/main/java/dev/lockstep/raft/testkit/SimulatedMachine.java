@@ -45,6 +45,7 @@ final class SimulatedMachine {
     private boolean everFlipped;
     private boolean founded;
     private boolean nextVersion;
+    private final RecordedFault recordedFault = new RecordedFault();
 
     SimulatedMachine(
             SimulatedCluster cluster, NodeId node, @Nullable Supplier<StateMachine> application) {
@@ -171,6 +172,10 @@ final class SimulatedMachine {
         return damaged;
     }
 
+    RecordedFault recordedFault() {
+        return recordedFault;
+    }
+
     /** Marks the machine as permanently unusable because of disk corruption. */
     void lost() {
         lost = true;
@@ -213,6 +218,7 @@ final class SimulatedMachine {
             return false;
         }
         rebuilt = true;
+        recordedFault.stateReplaced();
         return running.removeGroup(isOut);
     }
 
@@ -271,6 +277,7 @@ final class SimulatedMachine {
     /** Erases the disk and the application's own store. */
     void wipe() {
         disk.wipe();
+        recordedFault.stateReplaced();
         if (store != null) {
             store.clear();
         }

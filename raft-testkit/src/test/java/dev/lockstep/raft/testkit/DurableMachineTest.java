@@ -392,5 +392,8 @@ class DurableMachineTest {
         Files.move(directory.resolve("old"), directory.resolve("n1"));
         start("n1", "n1");
         assertThat(faultOf("n1")).isEqualTo(Fault.Code.LOG_REVERTED);
+        stop("n1");
+        start("n1", directory.resolve("empty.db"), "n1"); // without the store that showed it
+        assertThat(faultOf("n1")).isEqualTo(Fault.Code.LOG_REVERTED);
     }
 }

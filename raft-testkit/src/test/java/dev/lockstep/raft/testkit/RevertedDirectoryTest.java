@@ -1,19 +1,24 @@
 package dev.lockstep.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.storage.StorageInspection;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.DataInputStream;
@@ -33,6 +38,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Replaces a data directory with an older copy when only a peer's disk records the later boot. Uses
@@ -224,6 +231,37 @@ class RevertedDirectoryTest {
                     Fault.Code.WRONG_PEER, "two processes use node id b", "boot 3", "copy");
             each.assertNothingTaken();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"copy1", "copy2"}) // an earlier boot, and the same boot
+    void refusedCopyStaysHaltedAfterManyRestarts(String copy) throws Exception {
+        runUntilBoot(3);
+        swap("right", copy);
+        Running a = start("a");
+        Running refused = start("b");
+        await().atMost(PATIENCE).until(() -> !refused.refusals().isEmpty());
+        stop(refused);
+        stop(a);
+        for (int i = 0; i <= HostIdentity.REMEMBERED + 1; i++) {
+            FileStorage.in(root.resolve("b")).open(new ClusterId("test"), NodeId.of("b")).close();
+        }
+        Running b = start("b"); // with a boot that its peer would accept
+        assertThatThrownBy(() -> add(b)).hasMessageContaining("LOG_REVERTED");
+        assertThat(b.group().status().role()).isEqualTo(Role.HALTED);
+    }
+
+    @Test
+    void peersAcceptADirectoryWhoseFaultWasCleared() throws Exception {
+        runUntilBoot(3);
+        swap("right", "copy1");
+        Running a = start("a");
+        Running refused = start("b");
+        refused.awaitRefusal(Fault.Code.LOG_REVERTED, "boot 3 was seen");
+        stop(refused);
+        StorageInspection.clearFaults(StorageInspection.writableDisk(root.resolve("b")), null);
+        assertThat(add(start("b"))).isEqualTo(4);
+        assertThat(a.group().status().fault()).isNull();
     }
 
     @Test

@@ -42,6 +42,7 @@ public final class GroupCommitWriter {
     private final Listener listener;
     private final RaftMetrics metrics;
     private final Supplier<FlightRecorder.Span> spans;
+    private final FaultRecorder faults;
     private final ConcurrentLinkedQueue<Job> queue = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
@@ -158,7 +159,9 @@ public final class GroupCommitWriter {
         /** Reports that even the reserve is exhausted. Waiting jobs will be retried. */
         void full(DiskFullException cause);
 
-        /** Reports a permanent storage failure. Repeated when later jobs arrive. */
+        /**
+         * Reports a fault that halts all replicas. A storage failure is repeated for later jobs.
+         */
         void failed(Fault fault);
     }
 
@@ -183,6 +186,13 @@ public final class GroupCommitWriter {
         this.listener = listener;
         this.metrics = metrics;
         this.spans = spans;
+        this.faults =
+                new FaultRecorder(
+                        store, logLoop, clock, spacePollNanos, fault -> listener.failed(fault));
+    }
+
+    public FaultRecorder faults() {
+        return faults;
     }
 
     /** Reports a disk that was already full when the store was opened. Called once. */
@@ -249,6 +259,7 @@ public final class GroupCommitWriter {
         forget(Set.of(group));
         try {
             store.remove(group);
+            faults.removed(group);
         } finally {
             writeWaiting(false); // frees segments, or detects a failed disk
         }

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
@@ -21,6 +22,7 @@ import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Transport;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -269,6 +271,10 @@ public final class CoreLoop implements CoreScheduler {
     /** Schedules a group's turn at the end of this batch. */
     void due(GroupTurn turn) {
         due.add(turn);
+    }
+
+    FaultRecorder faults() {
+        return Objects.requireNonNull(writer).faults();
     }
 
     void write(GroupCommitWriter.Job job) {

@@ -557,8 +557,9 @@ public final class Replica implements SnapshotOwner {
     }
 
     void failIfHalted() {
-        if (core.fault() != null) {
-            failRequests(core.fault());
+        Fault fault = effects.reportedFault();
+        if (fault != null) {
+            failRequests(fault);
         }
     }
 
@@ -580,6 +581,9 @@ public final class Replica implements SnapshotOwner {
     /** Fails pending requests and detaches the replica, even if an exception occurs. */
     void close() {
         try {
+            if (core.fault() != null) { // it may have halted in this turn, and must record why
+                core.drainEffects(effects);
+            }
             String cause = view.noLeaderCause();
             NotDone why =
                     new NotDone(

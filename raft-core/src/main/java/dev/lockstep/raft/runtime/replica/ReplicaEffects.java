@@ -7,11 +7,13 @@ import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +24,7 @@ final class ReplicaEffects implements Effect.Runner {
     private final Replica replica;
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
+    private @Nullable Fault reportedFault;
 
     /** The earliest time at which waiting requests are offered again. */
     private long retryNanos;
@@ -213,6 +216,25 @@ final class ReplicaEffects implements Effect.Runner {
         Fault fault = effect.fault();
         role = Role.HALTED;
         leader = null;
+        if (FaultRecorder.isDurable(fault, replica.core)) {
+            replica.view.roleChanged(Role.FOLLOWER, replica.core.term(), null); // until the report
+            CompletableFuture<Void> unusedReport =
+                    replica.host
+                            .faults()
+                            .record(replica.group, fault)
+                            .thenAccept(recorded -> replica.turn.post(() -> report(recorded)));
+        } else {
+            report(fault);
+        }
+    }
+
+    /** Returns the fault that halted the replica, or null until it may be reported. */
+    @Nullable Fault reportedFault() {
+        return reportedFault;
+    }
+
+    private void report(Fault fault) {
+        reportedFault = fault;
         // Publish first, so that a client whose request fails finds the fault in the status.
         replica.publisher.halted(fault, replica.core.term());
         replica.failRequests(fault);

@@ -12,7 +12,9 @@ import dev.lockstep.raft.storage.StorageInspection;
 import dev.lockstep.raft.storage.StoredDamage;
 import dev.lockstep.raft.storage.tools.SalvagePlanner.Part;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -208,10 +210,22 @@ final class CutCommand {
                                 hardState,
                                 ReplicaData.of(part.store(), group, replica, part.last()));
             }
+            copyFaults();
             made.finish(
                     directory.path(),
                     AuditRecord.now(what + ", from " + directory.path() + " into " + into));
         }
         terminal.print("Created %s. Start node %s from it.", into, identity.node());
+    }
+
+    /** The copy holds the same state, so the faults that were recorded for it still apply. */
+    private void copyFaults() throws IOException {
+        List<String> names = StorageInspection.faultFiles(directory.view());
+        for (String name : names) {
+            Files.copy(directory.path().resolve(name), NewDirectory.unfinished(into).resolve(name));
+        }
+        if (!names.isEmpty()) {
+            terminal.print("The recorded faults also apply to %s; 'inspect' lists them.", into);
+        }
     }
 }

@@ -30,6 +30,7 @@ final class ExportCommand {
         HostIdentity identity = directory.identity();
         Groups.check(directory, group);
         try (LogStore store = directory.open()) {
+            Groups.checkTrusted(store, group);
             RecoveredReplica replica = Groups.unaffected(store, group);
             Groups.checkFull(group, replica);
             Founding founding = replica.founding();

@@ -107,6 +107,22 @@ final class Groups {
         }
     }
 
+    /**
+     * Rejects a replica with a recorded fault, which a backup or a new cluster would not inherit.
+     */
+    static void checkTrusted(LogStore store, GroupId group) throws IOException {
+        Fault fault = store.recordedFault(group);
+        if (fault != null) {
+            throw new RefusedException(
+                    "group '"
+                            + group
+                            + "' is halted by "
+                            + fault
+                            + " The tool changed nothing. Use another replica's directory or, if"
+                            + " this is the best one left, run 'clear-fault' first.");
+        }
+    }
+
     /** Returns whether the state machine has its own durable store. */
     static boolean hasExternalState(RecoveredReplica replica) {
         SnapshotMeta snapshot = replica.snapshot();

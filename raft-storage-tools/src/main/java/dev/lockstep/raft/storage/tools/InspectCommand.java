@@ -27,7 +27,7 @@ final class InspectCommand {
         this.terminal = terminal;
     }
 
-    /** Prints the report and returns whether the log is intact. */
+    /** Prints the report and returns whether the log is intact and has no recorded fault. */
     boolean run() throws IOException {
         HostIdentity identity = directory.identity();
         terminal.print(
@@ -49,12 +49,14 @@ final class InspectCommand {
                     summary.damages().get(0).file(),
                     summary.damages().get(0).offset());
         }
+        List<String> faults = ClearFaultCommand.describeAll(directory);
+        faults.forEach(fault -> terminal.print("  FAULT: %s", fault));
         try (LogStore store = open(intact)) {
             for (GroupId group : summary.groups()) {
                 group(store, group);
             }
         }
-        return intact;
+        return intact && faults.isEmpty();
     }
 
     private LogStore open(boolean intact) throws IOException {

@@ -52,6 +52,7 @@ final class RecoverCommand {
             TreeMap<GroupId, RecoveredReplica> replicas = new TreeMap<>();
             List<GroupId> chosen = Groups.chosen(directory, named);
             for (GroupId group : chosen) {
+                Groups.checkTrusted(store, group);
                 RecoveredReplica replica = find(store, group, !named.isEmpty());
                 if (replica == null) {
                     continue;

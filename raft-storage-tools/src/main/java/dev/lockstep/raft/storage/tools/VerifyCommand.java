@@ -42,6 +42,7 @@ final class VerifyCommand {
                     directory.path(), identity.node(), identity.cluster());
             peers(identity);
             log();
+            ClearFaultCommand.describeAll(directory).forEach(fault -> damage("FAULT", fault));
         } catch (StorageException e) {
             damage("the identity", e.getMessage());
             terminal.print("  the log cannot be verified without the identity");

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class FailStopGuard {
     private final Disk disk;
     private volatile @Nullable Throwable failure;
+    private volatile boolean closed;
 
     FailStopGuard(Disk disk) {
         this.disk = disk;
@@ -52,7 +53,15 @@ final class FailStopGuard {
         }
     }
 
+    /** Checks that the directory is still locked, for a change that does not involve the log. */
+    void checkOpen() throws StorageException {
+        if (closed) {
+            checkUsable();
+        }
+    }
+
     void close() {
+        closed = true;
         if (failure == null) {
             failure = new IllegalStateException("it was closed");
         }

@@ -13,6 +13,7 @@ import dev.lockstep.raft.storage.format.Uuids;
 import dev.lockstep.raft.storage.index.IndexFile;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.storage.meta.PeerBootStore;
 import dev.lockstep.raft.storage.meta.PeerTable;
@@ -142,7 +143,9 @@ public final class LogOpener {
             PeersFile.quarantine(disk);
             peers = PeerTable.EMPTY;
         }
+        FaultFiles faults = new FaultFiles(disk, files);
         if (isNew) {
+            faults.clearAll(); // the state that they describe is gone
             IdentityFile.write(disk, identity);
         }
         SegmentFactory factory = new SegmentFactory(disk, identity.incarnation());
@@ -159,8 +162,8 @@ public final class LogOpener {
         SnapshotFiles.deleteAll(disk, recovery.replicas().definitelyRemoved());
         HostIdentity boot = identity.next(random.nextLong());
         IdentityFile.write(disk, boot);
-        return start(
-                lock, boot, recovery, made, new PeerBootStore(disk, peers, executors.preparing()));
+        PeerBootStore peerBoots = new PeerBootStore(disk, peers, executors.preparing());
+        return start(lock, boot, recovery, made, peerBoots, faults);
     }
 
     private LogStore start(
@@ -168,7 +171,8 @@ public final class LogOpener {
             HostIdentity boot,
             Recovery recovery,
             SegmentPreallocator preallocator,
-            PeerBootStore peers)
+            PeerBootStore peers,
+            FaultFiles faults)
             throws IOException {
         for (Segment segment : recovery.superfluous()) {
             segment.file().close();
@@ -185,7 +189,16 @@ public final class LogOpener {
         }
         SharedLog log =
                 new SharedLog(
-                        disk, lock, boot, recovery, preallocator, bound, random, peers, executors);
+                        disk,
+                        lock,
+                        boot,
+                        recovery,
+                        preallocator,
+                        bound,
+                        random,
+                        peers,
+                        faults,
+                        executors);
         if (recovery.needsNewSegment()) {
             log.beginSegment();
         }

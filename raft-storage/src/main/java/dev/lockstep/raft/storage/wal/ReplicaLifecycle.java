@@ -121,11 +121,15 @@ final class ReplicaLifecycle {
         }
     }
 
-    void remove(GroupId group) throws IOException {
+    /**
+     * @param untrusted whether the group has a recorded fault. It may then have had state that the
+     *     log does not show, so it must not be bootstrapped again
+     */
+    void remove(GroupId group, boolean untrusted) throws IOException {
         guard.checkUsable();
         ReplicaLog replica = replicas.find(group);
         boolean isLost = replica == null && replicas.isLost(group.key());
-        if (isLost || replica != null && !replica.isBlank()) {
+        if (isLost || untrusted || replica != null && !replica.isBlank()) {
             guard.change(
                     () -> {
                         writeTombstone(group.key());

@@ -2,6 +2,7 @@ package dev.lockstep.raft.storage.wal;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
@@ -20,6 +21,7 @@ import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
 import dev.lockstep.raft.storage.index.WriteValidator;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.PeerBootStore;
 import dev.lockstep.raft.storage.recovery.Recovery;
 import dev.lockstep.raft.storage.segment.SegmentPreallocator;
@@ -51,6 +53,7 @@ public final class SharedLog implements LogStore {
     private final Segments segments;
     private final SegmentPreallocator preallocator;
     private final PeerBootStore peers;
+    private final FaultFiles faults;
     private final WalWriter writer;
     private final EntryReader reader;
     private final SnapshotFiles snapshots;
@@ -68,6 +71,7 @@ public final class SharedLog implements LogStore {
             LogSizeLimit bound,
             RandomGenerator random,
             PeerBootStore peers,
+            FaultFiles faults,
             IoExecutors executors)
             throws IOException {
         this.guard = new FailStopGuard(disk);
@@ -77,6 +81,7 @@ public final class SharedLog implements LogStore {
         this.segments = new Segments(recovery.used());
         this.preallocator = preallocator;
         this.peers = peers;
+        this.faults = faults;
         this.writer = new WalWriter(recovery, segments, preallocator, executors);
         this.snapshots =
                 new SnapshotFiles(
@@ -176,7 +181,19 @@ public final class SharedLog implements LogStore {
 
     @Override
     public void remove(GroupId group) throws IOException {
-        lifecycle.remove(group);
+        lifecycle.remove(group, faults.of(group) != null);
+        faults.clear(group); // only once the removal is durable
+    }
+
+    @Override
+    public void recordFault(@Nullable GroupId group, Fault fault) throws IOException {
+        guard.checkOpen();
+        faults.record(group, fault);
+    }
+
+    @Override
+    public @Nullable Fault recordedFault(GroupId group) {
+        return faults.of(group);
     }
 
     @Override

@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.check;
 
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.NodeId;
@@ -148,6 +149,16 @@ final class WatchedLogStore implements LogStore {
         List<Entry> entries = store.read(group, from, maxBytes);
         checker.breachIfAny(checker.group(group).read(node, entries));
         return entries;
+    }
+
+    @Override
+    public void recordFault(@Nullable GroupId group, Fault fault) throws IOException {
+        store.recordFault(group, fault);
+    }
+
+    @Override
+    public @Nullable Fault recordedFault(GroupId group) {
+        return store.recordedFault(group);
     }
 
     @Override

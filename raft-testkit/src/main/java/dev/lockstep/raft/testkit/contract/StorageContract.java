@@ -67,6 +67,13 @@ public abstract class StorageContract {
     }
 
     @Nested
+    final class Faults extends FaultCases {
+        Faults() {
+            super(StorageContract.this);
+        }
+    }
+
+    @Nested
     final class Durability extends DurabilityCases {
         Durability() {
             super(StorageContract.this);

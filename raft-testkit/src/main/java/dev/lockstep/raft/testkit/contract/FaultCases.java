@@ -1,0 +1,94 @@
+package dev.lockstep.raft.testkit.contract;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.Test;
+
+/** Tests recorded faults. Skipped for a store that does not record them. */
+abstract class FaultCases extends StorageCases {
+    private static final Fault DIVERGED = new Fault(Fault.Code.STATE_DIVERGED, "it differs");
+    private static final Fault REVERTED = new Fault(Fault.Code.LOG_REVERTED, "it is old");
+    private static final int CRASHES = 8;
+
+    FaultCases(StorageContract contract) {
+        super(contract);
+    }
+
+    private void record(@Nullable GroupId group, Fault fault) throws IOException {
+        try {
+            store().recordFault(group, fault);
+        } catch (UnsupportedOperationException e) {
+            Assumptions.abort("implement LogStore.recordFault, or a restart forgets faults");
+        }
+    }
+
+    @Test
+    void faultOfOneReplicaLastsUntilItIsRemoved() throws Exception {
+        append(GROUP, List.of());
+        store().sync();
+        record(GROUP, DIVERGED);
+        record(GROUP, DIVERGED); // the host retries
+        reopen();
+        assertEquals(DIVERGED, store().recordedFault(GROUP), "a fault must survive a restart");
+        assertNull(store().recordedFault(OTHER), "a replica's fault must spare other groups");
+        store().remove(GROUP);
+        assertNull(store().recordedFault(GROUP), "LogStore.remove must clear the fault");
+        reopen();
+        assertNull(store().recordedFault(GROUP), "a cleared fault must not return");
+    }
+
+    @Test
+    void faultOfAllGroupsIsClearedOneGroupAtATime() throws Exception {
+        ReplicaId untrusted = store().replica(GROUP).id();
+        record(null, REVERTED);
+        store().remove(GROUP);
+        reopen();
+        assertNull(store().recordedFault(GROUP), "LogStore.remove must clear the fault");
+        assertNotEquals(
+                untrusted,
+                store().replica(GROUP).id(),
+                "a replica with a fault must not keep its incarnation, even if it is empty");
+        assertEquals(
+                REVERTED,
+                store().recordedFault(OTHER),
+                "the fault must apply to the other groups, stored or not");
+        record(null, REVERTED);
+        reopen();
+        assertEquals(
+                REVERTED,
+                store().recordedFault(GROUP),
+                "a new fault must apply to a group that was removed before it");
+    }
+
+    @Test
+    void recordingAndClearingSurviveACrash() throws Exception {
+        for (int round = 1; round <= CRASHES; round++) {
+            record(GROUP, DIVERGED);
+            crashAndReopen();
+            assertEquals(DIVERGED, store().recordedFault(GROUP), "a fault must survive a crash");
+            store().remove(GROUP);
+            crashAndReopen();
+            assertNull(store().recordedFault(GROUP), "a cleared fault must not return");
+        }
+    }
+
+    @Test
+    void faultIsRecordedAfterAFailedSync() throws Exception {
+        append(GROUP, List.of());
+        contract.failNextSync(store());
+        assertThrows(IOException.class, store()::sync);
+        record(GROUP, DIVERGED);
+        crashAndReopen();
+        assertEquals(DIVERGED, store().recordedFault(GROUP), "a fault must survive a crash");
+    }
+}
