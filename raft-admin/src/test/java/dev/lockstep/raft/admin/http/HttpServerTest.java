@@ -140,6 +140,39 @@ class HttpServerTest {
         assertThat(read(silent)).isEmpty();
     }
 
+    @Test
+    void restartsUnderLoadAnswerEveryChangeThatRan() throws Exception {
+        AtomicInteger answered = new AtomicInteger();
+        result.complete(Response.json(200, Map.of()));
+        for (int round = 0; round < 3; round++) {
+            start();
+            List<Thread> callers = new ArrayList<>();
+            for (int i = 0; i < 4; i++) {
+                callers.add(new Thread(() -> changeUntilClosed(answered)));
+            }
+            int before = answered.get();
+            callers.forEach(Thread::start);
+            await().pollInterval(Duration.ofMillis(5)).until(() -> answered.get() > before + 20);
+            server.close();
+            for (Thread caller : callers) {
+                caller.join();
+            }
+            assertThat(answered).hasValue(changes.get());
+        }
+    }
+
+    private void changeUntilClosed(AtomicInteger answered) {
+        while (true) {
+            try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                socket.getOutputStream()
+                        .write(request("POST /change", TOKEN + JSON).getBytes(UTF_8));
+                answered.addAndGet(read(socket).startsWith("HTTP/1.1 200") ? 1 : 0);
+            } catch (IOException closed) {
+                return;
+            }
+        }
+    }
+
     private boolean refusesConnections() {
         try {
             new Socket(InetAddress.getLoopbackAddress(), port).close();
