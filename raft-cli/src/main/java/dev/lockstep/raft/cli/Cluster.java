@@ -24,6 +24,9 @@ final class Cluster {
     /** Long enough for an election, and short enough to report a lost quorum promptly. */
     private static final Duration RETRY_LIMIT = Duration.ofSeconds(15);
 
+    /** Applies once the full limit has passed in vain, so that many failing groups take less. */
+    private static final Duration REPEATED_RETRY_LIMIT = Duration.ofSeconds(2);
+
     private final AdminClient client;
     private final Duration timeout;
 
@@ -32,6 +35,7 @@ final class Cluster {
 
     private final Map<URI, String> nodes = new HashMap<>();
     private @Nullable String name;
+    private Duration retryLimit = RETRY_LIMIT;
 
     Cluster(AdminClient client, List<URI> endpoints, Duration timeout) {
         this.client = client;
@@ -60,15 +64,50 @@ final class Cluster {
 
     /** Returns a node's replicas whose group name contains the filter. */
     List<GroupInfo> replicas(String node, String filter) {
+        return list("node=" + node + "&filter=" + filter);
+    }
+
+    /** Returns a node's open and closed replicas. An older node refuses. */
+    List<GroupInfo> storedReplicas(String node) {
+        return list("node=" + node + "&state=stored");
+    }
+
+    /** Pages overlap by one group, which reveals a shift caused by groups that come or go. */
+    private List<GroupInfo> list(String query) {
         List<GroupInfo> all = new ArrayList<>();
-        String path = "/v1/groups?limit=1000&node=" + node + "&filter=" + filter + "&offset=";
+        Deadline deadline = deadline();
         while (true) {
-            GroupPage page = read(path + all.size(), GroupPage.class, any -> true);
-            all.addAll(page.groups());
-            if (page.groups().isEmpty() || all.size() >= page.total()) {
-                return all;
+            int offset = Math.max(0, all.size() - 1);
+            GroupPage page =
+                    read(
+                            "/v1/groups?limit=1000&" + query + "&offset=" + offset,
+                            GroupPage.class,
+                            any -> true);
+            List<GroupInfo> groups = page.groups();
+            int overlap = all.size() - offset;
+            if (overlap > 0
+                    && (groups.isEmpty()
+                            || !groups.get(0).group().equals(all.get(offset).group()))) {
+                all.clear();
+            } else {
+                all.addAll(groups.subList(overlap, groups.size()));
+                if (all.size() >= page.total()) {
+                    return all;
+                }
+                if (groups.size() > overlap) {
+                    continue;
+                }
+            }
+            if (!deadline.pause()) {
+                throw new CommandException(
+                        Exit.REFUSED, "the list of groups keeps changing; try again later");
             }
         }
+    }
+
+    /** Returns the cluster's name. */
+    String name() {
+        return name != null ? name : read("/v1/node", NodeInfo.class, any -> true).cluster();
     }
 
     /** Returns the node that served the last read. */
@@ -87,13 +126,16 @@ final class Cluster {
 
     /** Repeats an action while it fails in a way that is temporary and had no effect. */
     <T> T retrying(Supplier<T> action) {
-        Deadline deadline =
-                new Deadline(timeout.compareTo(RETRY_LIMIT) < 0 ? timeout : RETRY_LIMIT);
+        Deadline deadline = new Deadline(timeout.compareTo(retryLimit) < 0 ? timeout : retryLimit);
         while (true) {
             try {
                 return action.get();
             } catch (CommandException e) {
-                if (!e.retryable || !deadline.pause()) {
+                if (!e.retryable) {
+                    throw e;
+                }
+                if (!deadline.pause()) {
+                    retryLimit = REPEATED_RETRY_LIMIT;
                     throw e;
                 }
                 nodes.clear();

@@ -1,13 +1,13 @@
 package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.ClusterInfo;
-import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -22,48 +22,105 @@ final class GroupSelection {
     @Option(names = "--all-groups", description = "Every group, in turn.")
     boolean all;
 
-    List<String> resolve(Cluster cluster) {
-        return resolve(cluster, null);
+    @Option(
+            names = "--except",
+            paramLabel = "GROUP",
+            description = "A group to leave out of --all-groups; repeatable.")
+    List<GroupId> excepted = new ArrayList<>();
+
+    /** Runs an action on the groups of one node or, if it is null, of all nodes. */
+    void forEach(
+            Cluster cluster,
+            @Nullable NodeId only,
+            Output output,
+            Function<String, Object> action) {
+        resolve(cluster, only).forEach(output, action);
+        output.printGroups();
     }
 
     /** Returns the named groups, or else those of one node or, if it is null, of all nodes. */
-    List<String> resolve(Cluster cluster, @Nullable NodeId only) {
+    GroupBatch resolve(Cluster cluster, @Nullable NodeId only) {
+        if (!all && !excepted.isEmpty()) {
+            throw new CommandException(Exit.USAGE, "--except needs --all-groups");
+        }
         if (!named.isEmpty()) {
             if (all) {
                 throw new CommandException(Exit.USAGE, "use either --group or --all-groups");
             }
-            return named.stream().map(GroupId::name).distinct().toList();
+            return new GroupBatch(named.stream().map(GroupId::name).distinct().toList());
         }
         ClusterInfo status = cluster.status();
-        Set<String> names = new TreeSet<>();
-        for (ClusterNode node :
-                only == null ? status.nodes() : List.of(Cluster.node(status, only.value()))) {
-            if (only != null || node.info() != null && names.size() < status.groups()) {
-                // The names become parts of URLs and file names, so validate them.
-                cluster.replicas(node.node(), "")
-                        .forEach(each -> names.add(GroupId.of(each.group()).name()));
+        String node = only == null ? null : Cluster.node(status, only.value()).node();
+        if (all) {
+            return allGroups(cluster, status, node);
+        }
+        if (node != null) {
+            return onlyGroup(
+                    cluster.replicas(node, "").stream()
+                            .map(each -> GroupId.of(each.group()).name())
+                            .toList());
+        }
+        GroupInventory inventory = new GroupInventory(cluster, status);
+        List<String> open =
+                inventory.names().stream()
+                        .filter(name -> !inventory.openOn(name).isEmpty())
+                        .toList();
+        if (open.size() < status.groups()) {
+            throw new CommandException(
+                    Exit.REFUSED, GroupBatch.noReplicaResponds(status.groups() - open.size()));
+        }
+        return onlyGroup(open);
+    }
+
+    private GroupBatch allGroups(Cluster cluster, ClusterInfo status, @Nullable String node) {
+        GroupInventory inventory = new GroupInventory(cluster, status);
+        Set<String> names = new TreeSet<>(inventory.names());
+        if (names.isEmpty() && inventory.unnamed() == 0) {
+            throw noGroup();
+        }
+        List<String> warnings = new ArrayList<>(inventory.warnings());
+        for (GroupId group : excepted) {
+            if (names.remove(group.name())) {
+                warnings.add("group " + group + " is left out by --except");
             }
         }
-        if (only == null && names.size() < status.groups()) {
-            throw new CommandException(
-                    Exit.REFUSED,
-                    "no replica responds for "
-                            + Output.count(status.groups() - names.size(), "group")
-                            + ", so nothing was done; start the nodes that are down, or use --group");
+        if (node != null) {
+            Set<String> elsewhere = new TreeSet<>(names);
+            elsewhere.removeAll(inventory.storedOn(node));
+            names.removeAll(elsewhere);
+            if (!elsewhere.isEmpty()) {
+                warnings.add(
+                        node + " has no replica of these groups: " + String.join(", ", elsewhere));
+            }
         }
+        if (names.isEmpty() && inventory.unnamed() == 0) {
+            throw new CommandException(
+                    Exit.REFUSED, "no group is selected: " + String.join("; ", warnings));
+        }
+        Set<String> notOpen = new TreeSet<>(names);
+        notOpen.removeIf(name -> !inventory.openOn(name).isEmpty());
+        return new GroupBatch(
+                List.copyOf(names), notOpen, node == null ? inventory.unnamed() : 0, warnings);
+    }
+
+    private static GroupBatch onlyGroup(List<String> names) {
         if (names.isEmpty()) {
-            throw new CommandException(
-                    Exit.REFUSED, "no group is open yet; run 'lockstep status --wait' first");
+            throw noGroup();
         }
-        if (names.size() > 1 && !all) {
+        if (names.size() > 1) {
             throw new CommandException(
                     Exit.USAGE,
                     "there are "
                             + names.size()
                             + " groups, such as "
-                            + names.iterator().next()
+                            + names.get(0)
                             + "; use --group or --all-groups");
         }
-        return List.copyOf(names);
+        return new GroupBatch(names);
+    }
+
+    private static CommandException noGroup() {
+        return new CommandException(
+                Exit.REFUSED, "no group is open yet; run 'lockstep status --wait' first");
     }
 }

@@ -4,7 +4,10 @@ import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.PeerInfo;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Answers questions about one report on a group. */
 record GroupView(GroupDetail detail) {
@@ -66,6 +69,18 @@ record GroupView(GroupDetail detail) {
         return !isWitness(preferred) && peer(preferred).filter(PeerInfo::caughtUp).isPresent()
                 ? preferred
                 : detail.status().node();
+    }
+
+    /** Returns the members that store the state, with {@link #fullReplica} first. */
+    Set<String> fullReplicas(String preferred) {
+        Set<String> nodes = new LinkedHashSet<>(List.of(fullReplica(preferred)));
+        nodes.add(detail.status().node());
+        Members members = members();
+        nodes.addAll(members.voters());
+        nodes.addAll(members.outgoing());
+        nodes.addAll(members.learners());
+        nodes.removeAll(members.witnesses());
+        return nodes;
     }
 
     /** Returns whether a replica, in a later report, is empty or lacks what it has acknowledged. */

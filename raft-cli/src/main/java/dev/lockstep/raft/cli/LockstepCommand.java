@@ -66,8 +66,10 @@ final class LockstepCommand {
             @Mixin GroupSelection groups) {
         Cluster cluster = connection.open();
         String target = node == null ? null : node.value();
-        output.forEachGroup(
-                groups.resolve(cluster),
+        groups.forEach(
+                cluster,
+                null,
+                output,
                 group -> cluster.retrying(() -> transferGroup(cluster, group, target)));
     }
 
@@ -163,8 +165,10 @@ final class LockstepCommand {
                     @Nullable NodeId node,
             @Mixin GroupSelection groups) {
         Cluster cluster = connection.open();
-        output.forEachGroup(
-                groups.resolve(cluster, node),
+        groups.forEach(
+                cluster,
+                node,
+                output,
                 group -> {
                     String replica =
                             node != null

@@ -36,31 +36,39 @@ final class MembersCommand {
     void list(@Mixin GroupSelection groups) {
         Cluster cluster = connection.open();
         List<List<?>> rows = new ArrayList<>();
-        output.forEachGroup(
-                groups.resolve(cluster),
-                group -> {
-                    GroupView view = cluster.group(group);
-                    Members members = view.members();
-                    String leader = view.detail().status().leader();
-                    Set<String> nodes = new TreeSet<>(members.voters());
-                    nodes.addAll(members.outgoing());
-                    nodes.addAll(members.learners());
-                    for (String node : nodes) {
-                        Optional<PeerInfo> peer = view.peer(node);
-                        rows.add(
-                                List.of(
-                                        group,
-                                        node,
-                                        GroupView.role(members, node),
-                                        node.equals(leader)
-                                                ? "leader"
-                                                : peer.map(MemberChange::state).orElse("unknown"),
-                                        peer.map(each -> Long.toString(each.lagEntries()))
-                                                .orElse("-")));
-                    }
-                    return new MemberChange.Result(group, false, leader, members);
-                });
-        output.table(List.of("GROUP", "NODE", "ROLE", "STATE", "LAG"), rows);
+        try {
+            groups.forEach(
+                    cluster,
+                    null,
+                    output,
+                    group -> {
+                        GroupView view = cluster.group(group);
+                        Members members = view.members();
+                        String leader = view.detail().status().leader();
+                        Set<String> nodes = new TreeSet<>(members.voters());
+                        nodes.addAll(members.outgoing());
+                        nodes.addAll(members.learners());
+                        for (String node : nodes) {
+                            Optional<PeerInfo> peer = view.peer(node);
+                            rows.add(
+                                    List.of(
+                                            group,
+                                            node,
+                                            GroupView.role(members, node),
+                                            node.equals(leader)
+                                                    ? "leader"
+                                                    : peer.map(MemberChange::state)
+                                                            .orElse("unknown"),
+                                            peer.map(each -> Long.toString(each.lagEntries()))
+                                                    .orElse("-")));
+                        }
+                        return new MemberChange.Result(group, false, leader, members);
+                    });
+        } finally {
+            if (!rows.isEmpty()) {
+                output.table(List.of("GROUP", "NODE", "ROLE", "STATE", "LAG"), rows);
+            }
+        }
     }
 
     @Command(description = "Adds a running node as a voter, and waits for it to catch up.")
@@ -159,8 +167,10 @@ final class MembersCommand {
     private void run(
             GroupSelection groups, NodeId node, boolean await, Consumer<MemberChange> action) {
         Cluster cluster = connection.open();
-        output.forEachGroup(
-                groups.resolve(cluster),
+        groups.forEach(
+                cluster,
+                null,
+                output,
                 group -> {
                     MemberChange change = new MemberChange(cluster, output, group);
                     action.accept(change);

@@ -8,7 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
@@ -28,6 +28,7 @@ final class Output {
     private final PrintWriter err;
     private final boolean terminal;
     private final List<Object> groups = new ArrayList<>();
+    private final Map<String, String> failedGroups = new TreeMap<>();
 
     Output(PrintWriter out, PrintWriter err, boolean terminal) {
         this.out = out;
@@ -74,15 +75,18 @@ final class Output {
         }
     }
 
-    /** Runs an action on each group, and keeps the results for the JSON object. */
-    void forEachGroup(List<String> names, Function<String, Object> action) {
-        for (String name : names) {
-            try {
-                groups.add(action.apply(name));
-            } catch (CommandException e) {
-                throw new CommandException(e.exit, "group " + name + ": " + e.getMessage());
-            }
-        }
+    /** Keeps a group's result for the JSON object. */
+    void addGroup(Object result) {
+        groups.add(result);
+    }
+
+    /** Keeps the reason why a group is not done for the JSON object. */
+    void addFailedGroup(String group, String reason) {
+        failedGroups.put(group, reason);
+    }
+
+    /** Prints the groups' results in JSON mode only. */
+    void printGroups() {
         json(Map.of("groups", groups));
     }
 
@@ -93,11 +97,12 @@ final class Output {
     /** Reports a failure and returns its exit code. */
     int fail(Exit exit, String message) {
         warn(message);
-        json(new Failure(message, exit.code, groups));
+        json(new Failure(message, exit.code, groups, failedGroups));
         return exit.code;
     }
 
-    record Failure(String error, int exitCode, List<Object> groups) {}
+    record Failure(
+            String error, int exitCode, List<Object> groups, Map<String, String> failedGroups) {}
 
     Progress progress(String label) {
         return new Progress(err, terminal, label);

@@ -7,6 +7,7 @@ import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -45,6 +46,7 @@ class ClusterCommandsTest {
     private final Map<String, String> environment =
             new HashMap<>(Map.of("LOCKSTEPCTL_TOKEN", TOKEN));
     private static final String TOKEN = "a-long-enough-test-token";
+    private static final String RESTORE = "storage restore --yes --cluster new --node m1 --into";
     @TempDir Path directory;
 
     @AfterEach
@@ -99,15 +101,39 @@ class ClusterCommandsTest {
         run("backup --all-groups --compress", backups).prints("a: saved", "c: saved");
         run("backup --all-groups", backups).fails(3, "already exists");
         Path restored = directory.resolve("restored");
-        run(
-                        "storage restore --yes --cluster new --node m1 --into",
-                        restored,
-                        backups.resolve("b.backup"))
-                .prints("m1");
+        run(RESTORE, restored, backups.resolve("b.backup")).fails(3, "a, c is missing");
+        run(RESTORE, restored, backups).prints("m1");
         run("storage inspect", restored).prints("m1");
 
         environment.put("LOCKSTEPCTL_TOKEN", "wrong");
         run("drain n1").fails(5, "rejected");
+    }
+
+    @Test
+    void closedGroupIsNamedAndARerunCompletesTheSet() throws IOException {
+        startThree("a", "b", "c");
+        for (RaftHost host : hosts.values()) {
+            RaftGroup group = host.group("b");
+            group.close();
+            group.stopped().join();
+        }
+        SOON.until(() -> hosts.values().stream().allMatch(host -> host.group("b") == null));
+        run("status --wait").prints("not assessed: b");
+        for (String command :
+                List.of("members list", "snapshot", "transfer n2", "members add n3")) {
+            Run run = run(command + " --all-groups").fails(3, "group b: it is closed");
+            assertThat(run.out()).containsPattern("(?m)^c[: ]");
+        }
+        run("snapshot --all-groups --except b").prints("a: ", "c: ");
+
+        Path set = directory.resolve("set");
+        Path restored = directory.resolve("restored");
+        run("backup --all-groups", set).fails(3, "group b: it is closed", "incomplete");
+        run(RESTORE, restored, set).fails(3, "no backup was saved of b");
+        hosts.values().forEach(host -> host.open("b", new Stateless()));
+        run("status --wait").prints("healthy");
+        run("backup --all-groups", set).prints("a: kept", "b: saved", "c: kept", "is complete");
+        run(RESTORE, restored, set).prints("group 'a'", "group 'b'", "group 'c'");
     }
 
     private void changesOnce(String command, String result) {

@@ -18,8 +18,8 @@ import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.zip.CRC32C;
@@ -35,7 +35,7 @@ import java.util.zip.CRC32C;
  */
 public record BackupManifest(
         ClusterId cluster,
-        SortedSet<GroupId> groups,
+        NavigableSet<GroupId> groups,
         Map<GroupId, Fingerprint> saved,
         List<String> warnings,
         boolean complete) {
@@ -171,7 +171,7 @@ public record BackupManifest(
         }
         ClusterId cluster = new ClusterId(field(lines, 1, "cluster "));
         boolean complete = field(lines, 2, "state ").equals("complete");
-        SortedSet<GroupId> groups = new TreeSet<>();
+        NavigableSet<GroupId> groups = new TreeSet<>();
         Map<GroupId, Fingerprint> saved = new TreeMap<>();
         List<String> warnings = new ArrayList<>();
         for (int i = 3; i < lines.size(); i++) {
