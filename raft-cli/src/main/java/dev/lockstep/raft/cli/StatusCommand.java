@@ -105,6 +105,8 @@ final class StatusCommand implements Callable<Integer> {
         for (ClusterNode node : status.nodes()) {
             if (node.voterIn() + node.learnerIn() > 0 && !state(node).equals("ready")) {
                 problems.add(node.node() + " is " + state(node));
+            } else if (node.info() != null && node.error() != null) {
+                problems.add(node.node() + ": " + node.error()); // it has another history
             }
         }
         return problems;

@@ -2,7 +2,6 @@ package dev.lockstep.raft.core;
 
 import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.progress.Progress;
-import dev.lockstep.raft.core.role.BootstrapRole;
 import dev.lockstep.raft.core.role.Follower;
 import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.core.role.RaftState;
@@ -33,7 +32,7 @@ final class Invariants {
         order();
         assert !state.corrupt.exist()
                         || roles.current() instanceof Follower
-                        || roles.current() instanceof BootstrapRole
+                        || !state.bootstrap.isComplete()
                 : state.env.self()
                         + " is "
                         + roles.current().role()

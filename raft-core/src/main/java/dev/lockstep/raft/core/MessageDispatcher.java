@@ -24,6 +24,7 @@ import dev.lockstep.raft.message.RequestSleep;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.SleepReply;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 
@@ -43,12 +44,10 @@ final class MessageDispatcher {
         }
         state.knownLeader.hint().heard(from);
         if (message instanceof FoundingState theirs) {
-            if (!state.duplicates.haltIfDuplicate(from, theirs)) {
-                roles.current().onFoundingState(from, theirs);
-            }
+            onFoundingState(from, theirs);
         } else if (!state.bootstrap.isComplete()) {
             return; // no votes or acknowledgements until bootstrap is complete
-        } else if (state.duplicates.isSuspect(from, message)) {
+        } else if (state.histories.isSuspect(from, message)) {
             return; // another group's log positions are meaningless here
         } else if (message instanceof FetchSnapshot request) {
             state.snapshotSender.onFetch(from, request);
@@ -76,6 +75,24 @@ final class MessageDispatcher {
                 roles.becomeFollower(message.term());
             }
             roles.current().onMessage(from, message);
+        }
+    }
+
+    private void onFoundingState(ReplicaId from, FoundingState theirs) {
+        boolean waited = state.histories.awaitsAnswers();
+        if (!state.histories.haltIfOutnumbered(from, theirs)) {
+            roles.current().onFoundingState(from, theirs);
+            if (waited && !state.histories.awaitsAnswers()) {
+                roles.current().onHostsAnswered();
+            }
+        }
+    }
+
+    /** Handles a message to a halted replica, which only reports a conflicting history. */
+    void receiveAfterHalt(Fault fault, ReplicaId from, Message message) {
+        if (fault.code() == Fault.Code.FOUNDING_MISMATCH
+                && message instanceof FoundingState theirs) {
+            state.histories.answerAfterHalt(from, theirs);
         }
     }
 

@@ -4,7 +4,6 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.progress.PeerReport;
-import dev.lockstep.raft.core.role.BootstrapRole;
 import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.core.role.LeaderQuiescence;
 import dev.lockstep.raft.core.role.RaftState;
@@ -76,8 +75,8 @@ public final class RaftCore {
         storage = new StorageDispatcher(state, roles);
         invariants = new Invariants(state, roles);
         roles.announceRole();
+        state.histories.queryKnownHosts();
         roles.current().onEnter();
-        state.duplicates.queryKnownHosts();
         LogPosition durableState = recovered.ownState();
         if (durableState != null) {
             state.commits.commitTo(durableState.index()); // applied entries are committed
@@ -111,7 +110,11 @@ public final class RaftCore {
      * @param logMillis log time, used for entry timestamps
      */
     public void step(long nowNanos, long wallMillis, long logMillis, Event event) {
-        if (roles.fault() != null) {
+        Fault fault = roles.fault();
+        if (fault != null) {
+            if (event instanceof Event.Received received) {
+                messages.receiveAfterHalt(fault, received.from(), received.message());
+            }
             return;
         }
         state.env.advanceTime(nowNanos, wallMillis, logMillis);
@@ -152,7 +155,7 @@ public final class RaftCore {
             state.env.connected(connected.peer());
             state.knownLeader.hint().connected(connected.peer());
             roles.current().onConnected(connected.peer());
-            state.duplicates.onConnected(connected.peer());
+            state.histories.onConnected(connected.peer());
         } else if (event instanceof Event.Beat) {
             roles.current().onBeat();
         } else if (event instanceof Event.StoodStill) {
@@ -164,6 +167,7 @@ public final class RaftCore {
         } else if (event instanceof Event.Disconnected disconnected) {
             state.env.disconnected(disconnected.peer());
             roles.current().onDisconnected(disconnected.peer());
+            state.histories.onDisconnected(disconnected.peer());
         } else if (event instanceof Event.NotListening closed) {
             roles.current().onNotListening(closed.peer());
         } else if (event instanceof Event.Suspected suspected) {
@@ -184,6 +188,9 @@ public final class RaftCore {
         }
         if (roles.fault() == null && roles.current().deadlineNanos() <= state.env.now()) {
             roles.current().onDeadline();
+        }
+        if (roles.fault() == null) {
+            state.histories.review();
         }
         assert roles.fault() != null || invariants.hold();
     }
@@ -269,6 +276,11 @@ public final class RaftCore {
         return roles.fault() == null && roles.current().isQuiescentWithout(host);
     }
 
+    /** Returns whether the replica compares its history with the host's when that connects. */
+    public boolean queriesOnConnect(NodeId host) {
+        return roles.fault() == null && state.histories.queries(host);
+    }
+
     /**
      * Returns false if this replica leads and the connected hosts are not a quorum.
      *
@@ -290,7 +302,7 @@ public final class RaftCore {
 
     /** Returns the nodes that bootstrap is waiting for; empty once it is complete. */
     public List<NodeId> bootstrapAwaits() {
-        return roles.current() instanceof BootstrapRole role ? role.awaited() : List.of();
+        return roles.current().awaited();
     }
 
     public HardState hardState() {

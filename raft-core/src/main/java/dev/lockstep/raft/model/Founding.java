@@ -1,5 +1,6 @@
 package dev.lockstep.raft.model;
 
+import java.util.List;
 import java.util.UUID;
 
 /**
@@ -12,6 +13,26 @@ import java.util.UUID;
  *     replica votes, acknowledges entries or campaigns
  */
 public record Founding(UUID uuid, Membership initial, boolean complete) {
+    private static final UUID UNKNOWN = new UUID(0, 0);
+
+    /**
+     * Returns the record that a restore on several voters stores on each, before their incarnations
+     * are known. The first start replaces it.
+     *
+     * @param backup identifies the restored data
+     * @throws IllegalArgumentException if there is no voter, or one is named twice
+     */
+    public static Founding provisional(UUID backup, List<NodeId> voters) {
+        List<ReplicaId> unknown =
+                voters.stream().map(node -> new ReplicaId(node, UNKNOWN)).toList();
+        return new Founding(backup, Membership.ofVoters(unknown), false);
+    }
+
+    /** Returns whether this record was made by {@link #provisional}. */
+    public boolean isProvisional() {
+        return !complete && initial.voters().get(0).incarnation().equals(UNKNOWN);
+    }
+
     /** Returns a copy that is marked complete. */
     public Founding completed() {
         return new Founding(uuid, initial, true);

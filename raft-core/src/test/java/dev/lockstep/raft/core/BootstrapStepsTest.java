@@ -206,7 +206,9 @@ class BootstrapStepsTest {
         CoreProbe member = CoreProbe.follower(3, 5);
         member.event(
                 new Event.Received(
-                        id(4), new FoundingState(List.of(), incomplete(id(4)).completed(), true)));
+                        id(4),
+                        new FoundingState(
+                                List.of(), incomplete(id(4)).completed(), true, List.of())));
         assertThat(
                         member.core.state.nonMembers.on(
                                 id(4).node(), member.core.state.configurations.membership()))

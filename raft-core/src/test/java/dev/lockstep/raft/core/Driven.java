@@ -69,6 +69,11 @@ final class Driven implements Effect.Runner {
         drain();
     }
 
+    /** Any replica, with its own seed and with its first effects still to be drained. */
+    Driven(RaftOptions options, RecoveredReplica recovered, List<NodeId> founders, long seed) {
+        core = new RaftCore(recovered, founders, options, seed, 0);
+    }
+
     /** The same, with the log compacted up to a snapshot. */
     Driven(
             RaftOptions options,

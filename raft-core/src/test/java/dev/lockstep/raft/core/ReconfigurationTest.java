@@ -872,6 +872,7 @@ class ReconfigurationTest {
         assertThat(leader.core.term()).isEqualTo(5);
         CoreProbe follower = CoreProbe.follower(3, 5, 5);
         follower.receive(2, new Heartbeat(5, 0, 0));
+        follower.receive(4, new FoundingState(List.of(), CoreProbe.founding(3), true));
         follower.receive(4, new RequestPreVote(60, at(60, 90)));
         follower.receive(4, new RequestVote(60, at(60, 90)));
         assertThat(follower.core.term()).isEqualTo(5);
@@ -1008,6 +1009,8 @@ class ReconfigurationTest {
     void aMembershipOfOneElectsItselfAndAJointOneDoesNot() {
         CoreProbe alone =
                 CoreProbe.with(3, new HardState(4, null), List.of(configuration(4, 1, voters(1))));
+        alone.receive(2, new FoundingState(List.of(), null, true));
+        alone.receive(3, new FoundingState(List.of(), null, true));
         alone.passTime(HEARTBEAT_NANOS);
         alone.syncAll();
         assertThat(alone.core.role()).isEqualTo(Role.LEADER);

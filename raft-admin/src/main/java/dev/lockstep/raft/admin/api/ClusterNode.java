@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param endpoint the base URL of its admin endpoint, if known
  * @param state {@code UP} (its endpoint responded), {@code CONNECTED} (only its Raft connection is
  *     up) or {@code DOWN}
- * @param error why {@code info} is missing, or why an available group does not count this voter
+ * @param error why {@code info} is missing, why an available group does not count this voter, or
+ *     that the node has another history of a group
  * @param safeToStop whether every group is known to stay available without this node
  * @param reason the explanation of {@code safeToStop}
  * @param voterIn the number of groups in which it votes

@@ -22,6 +22,7 @@ final class ClusterSafety {
     private final Function<String, @Nullable String> endpoints;
     private final Map<String, GroupSafety> groups = new TreeMap<>();
     private final Set<String> connected = new TreeSet<>();
+    private final HistoryConflicts conflicts;
 
     /**
      * Assesses every group.
@@ -35,24 +36,26 @@ final class ClusterSafety {
             Map<String, GroupSafety> earlier) {
         this.reports = reports;
         this.endpoints = endpoints;
+        conflicts = new HistoryConflicts(reports);
         Map<String, List<String>> links = new HashMap<>();
         reports.forEach((node, report) -> links.put(node, report.info().connectedPeers()));
         links.values().forEach(connected::addAll);
         Map<Map<String, ReplicaState>, GroupSafety> distinct = new HashMap<>();
-        byGroup(reports)
-                .forEach(
-                        (group, replicas) ->
-                                groups.put(
-                                        group,
-                                        distinct.computeIfAbsent(
-                                                replicas,
-                                                same ->
-                                                        GroupSafety.of(
-                                                                same,
-                                                                links,
-                                                                node ->
-                                                                        endpoints.apply(node)
-                                                                                == null))));
+        for (Map.Entry<String, Map<String, ReplicaState>> group : byGroup(reports).entrySet()) {
+            Map<String, ReplicaState> replicas =
+                    conflicts.ofLargestHistory(group.getKey(), group.getValue());
+            groups.put(
+                    group.getKey(),
+                    replicas.isEmpty()
+                            ? GroupSafety.divided(group.getValue().keySet())
+                            : distinct.computeIfAbsent(
+                                    replicas,
+                                    same ->
+                                            GroupSafety.of(
+                                                    same,
+                                                    links,
+                                                    node -> endpoints.apply(node) == null)));
+        }
         earlier.forEach(
                 (group, was) -> {
                     if (!was.voters().isEmpty()
@@ -175,6 +178,10 @@ final class ClusterSafety {
 
     /** A node reports itself ready before its leader and the other voters confirm that. */
     private @Nullable String whyNotCounted(String node) {
+        String conflict = conflicts.describe(node);
+        if (conflict != null) {
+            return conflict;
+        }
         for (Map.Entry<String, GroupSafety> entry : groups.entrySet()) {
             GroupSafety group = entry.getValue();
             if (group.tolerated() != GroupSafety.UNAVAILABLE

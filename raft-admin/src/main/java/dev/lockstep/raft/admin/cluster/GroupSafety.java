@@ -109,6 +109,17 @@ record GroupSafety(
                 UNAVAILABLE, voters, "has no replica that responds", voters, List.of(), Set.of());
     }
 
+    /** Returns the verdict on a group whose nodes are evenly split between histories. */
+    static GroupSafety divided(Set<String> nodes) {
+        return new GroupSafety(
+                UNAVAILABLE,
+                nodes,
+                "has different histories on its nodes",
+                nodes,
+                List.of(),
+                Set.of());
+    }
+
     /** Returns the node that reports itself as the leader, unless a later term is known. */
     static @Nullable String currentLeader(Map<String, ReplicaState> replicas) {
         List<String> leaders = new ArrayList<>();

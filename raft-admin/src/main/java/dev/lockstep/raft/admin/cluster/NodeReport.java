@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lagEntries each peer's largest lag in the groups that the node leads
  * @param closed the groups that the node stores but has not opened; null from an older node
+ * @param histories the history ID of each group that has one; null from an older node
  */
 public record NodeReport(
         NodeInfo info,
         List<Replicas> replicas,
         Map<String, Long> lagEntries,
-        @Nullable List<String> closed) {
+        @Nullable List<String> closed,
+        @Nullable Map<String, String> histories) {
     /** The route that serves the report. */
     public static final String PATH = "/v1/peer/report";
 

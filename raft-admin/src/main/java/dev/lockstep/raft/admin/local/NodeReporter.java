@@ -119,11 +119,17 @@ public final class NodeReporter {
                 });
         List<NodeReport.Replicas> replicas = new ArrayList<>();
         byState.forEach((state, names) -> replicas.add(new NodeReport.Replicas(state, names)));
+        Map<String, String> histories = new TreeMap<>();
+        for (RaftGroup group : groups) {
+            group.history()
+                    .ifPresent(history -> histories.put(group.id().name(), history.toString()));
+        }
         return new NodeReport(
                 info(reports),
                 replicas,
                 lag,
-                host.unopened().stream().map(stored -> stored.group().name()).toList());
+                host.unopened().stream().map(stored -> stored.group().name()).toList(),
+                histories);
     }
 
     private static boolean isWorkingVoter(GroupStatus status) {

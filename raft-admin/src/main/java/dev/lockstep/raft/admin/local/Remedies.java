@@ -34,7 +34,7 @@ final class Remedies {
             case LOG_REVERTED ->
                     "Start the node from its latest directory. If that is gone, start it from an empty one and run 'lockstep members replace'.";
             case FOUNDING_MISMATCH ->
-                    "Configure the same initial voters on every node, and follow the message.";
+                    "Follow the message. All nodes need the same initial voters, and the same history of the group.";
             case FOUNDING_WAITS ->
                     "Start the nodes named in the message, and open the group on each.";
             case WRONG_PEER ->

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterSafetyTest {
     private final Map<String, List<String>> closed = new TreeMap<>();
+    private final Map<String, String> histories = new TreeMap<>();
     private final Map<String, String> errors = new TreeMap<>();
     private final Map<String, Map<String, ReplicaState>> hosts = new TreeMap<>();
     private final Set<String> released = new TreeSet<>();
@@ -65,6 +66,28 @@ class ClusterSafetyTest {
                 .filteredOn(node -> node.error() != null)
                 .extracting(ClusterNode::node)
                 .containsExactly("c");
+    }
+
+    @Test
+    void nodesThatAreEvenlySplitBetweenHistoriesMakeTheGroupUnavailable() {
+        for (String node : names("abc")) {
+            group("g", voters(node), node);
+            histories.put(node, node);
+        }
+        ClusterInfo info = expect(0, "");
+        assertThat(info.unavailableGroups()).isEqualTo(1);
+        assertThat(info.nodes()).allMatch(node -> node.error().contains("different histories"));
+    }
+
+    @Test
+    void nodeWithAnotherHistoryHasAnErrorAndDoesNotDeposeTheLeader() {
+        group("g", voters("abc"), "abc");
+        put("d", "g", state(9, "d", true, voters("d"), ""));
+        histories.putAll(Map.of("a", "one", "b", "one", "d", "two"));
+        assertThat(expect(1, "abcd").nodes())
+                .filteredOn(node -> node.error() != null)
+                .extracting(ClusterNode::node)
+                .containsExactly("d");
     }
 
     @Test
@@ -249,7 +272,10 @@ class ClusterSafetyTest {
                                                                     List.of(group.getKey())))
                                             .toList(),
                                     Map.of(),
-                                    closed.get(node)));
+                                    closed.get(node),
+                                    histories.containsKey(node)
+                                            ? Map.of("g", histories.get(node))
+                                            : null));
                 });
         ClusterSafety safety =
                 new ClusterSafety(reports, node -> released.contains(node) ? null : node, earlier);

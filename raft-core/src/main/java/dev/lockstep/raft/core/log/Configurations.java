@@ -69,6 +69,16 @@ public final class Configurations {
         return all.get(i);
     }
 
+    /** Returns whether the replica is a member of any configuration that is still kept. */
+    public boolean mentions(ReplicaId replica) {
+        for (int i = all.size() - 1; i >= 0; i--) {
+            if (all.get(i).membership().contains(replica)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /**
      * Returns whether a server may campaign. Voters may, and so may a voter whose removal is not
      * known to be committed: it may have the longest log, in which case no other voter can win

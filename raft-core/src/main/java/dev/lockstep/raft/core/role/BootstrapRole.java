@@ -4,15 +4,19 @@ import dev.lockstep.raft.core.membership.WitnessBound;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -75,6 +79,26 @@ public final class BootstrapRole extends RoleState {
         return Role.FOUNDING;
     }
 
+    /** Makes all voters of a restore voters in the log, before any of them can lead. */
+    @Override
+    public void onEnter() {
+        Founding held = state.bootstrap.held();
+        if (held == null || !holdsRestoredData()) {
+            return;
+        }
+        Membership all = Membership.ofVoters(held.initial().replicas());
+        if (!state.configurations.membership().equals(all)) {
+            state.log.append(
+                    new Entry(
+                            state.terms.current(),
+                            state.log.lastIndex() + 1,
+                            EntryKind.CONFIGURATION,
+                            state.log.newestTimestampMillis(),
+                            MembershipFormat.encode(all)));
+        }
+        state.bootstrap.markDirty(); // completion waits for a persist to confirm the log
+    }
+
     @Override
     public long deadlineNanos() {
         return nextRoundNanos;
@@ -88,7 +112,7 @@ public final class BootstrapRole extends RoleState {
         waitNanos = Math.min(2 * waitNanos, longestNanos);
         tryCreateRecord();
         finish();
-        for (NodeId node : state.bootstrap.initialNodes()) {
+        for (NodeId node : participants()) {
             sendState(node);
         }
         if (isCoordinator()) {
@@ -137,6 +161,8 @@ public final class BootstrapRole extends RoleState {
             }
         } else if (held == null) {
             adopt(from, theirs.founding());
+        } else if (isRestored(held) && theirs.founding().isProvisional()) {
+            confirmed.remove(from.node()); // it has yet to adopt the record
         } else if (!held.sameAs(theirs.founding())) {
             mismatch(from, "it has a different bootstrap record, " + describe(theirs.founding()));
         } else {
@@ -220,30 +246,67 @@ public final class BootstrapRole extends RoleState {
 
     private void adopt(ReplicaId from, Founding theirs) {
         ReplicaId listed = theirs.initial().on(state.env.self().node());
-        if (state.env.self().equals(listed) && theirs.complete()) {
-            roles.halt(
-                    new Fault(
-                            Fault.Code.LOG_REVERTED,
-                            state.env.self()
-                                    + " confirmed its group's bootstrap record earlier but no "
-                                    + "longer has it: its directory was replaced by an older "
-                                    + "copy. Acknowledged votes and entries are missing, so it "
-                                    + "must not vote. Nothing was changed. Restart with the "
-                                    + "most recent directory. Reported by "
-                                    + from
-                                    + "."));
+        if (theirs.isProvisional()) {
+            if (listed != null) {
+                roles.halt(notRestored(from, theirs));
+            }
+        } else if (state.env.self().equals(listed) && theirs.complete()) {
+            roles.halt(reverted(state.env.self(), from));
         } else if (state.env.self().equals(listed)) {
             hold(new Founding(theirs.uuid(), theirs.initial(), false));
         } else if (theirs.complete()) {
             followAsNonMember(theirs);
         } else if (listed != null) {
             state.notifier.warn(listed); // not fatal: bootstrap may be complete elsewhere
-        } else if (isInitialVoter()) {
+        } else if (isInitialVoter() && !isRestored(theirs)) {
             mismatch(
                     from,
                     "its bootstrap record does not include this node: "
                             + theirs.initial().voters());
         }
+    }
+
+    static Fault reverted(ReplicaId self, ReplicaId from) {
+        return new Fault(
+                Fault.Code.LOG_REVERTED,
+                self
+                        + " confirmed its group's bootstrap record earlier but no "
+                        + "longer has it: its directory was replaced by an older "
+                        + "copy. Acknowledged votes and entries are missing, so it "
+                        + "must not vote. Nothing was changed. Restart with the "
+                        + "most recent directory. Reported by "
+                        + from
+                        + ".");
+    }
+
+    private Fault notRestored(ReplicaId from, Founding theirs) {
+        return new Fault(
+                Fault.Code.FOUNDING_MISMATCH,
+                state.env.self()
+                        + " has no data for its group, but "
+                        + from
+                        + " restored it from a backup for the voters "
+                        + RestoreRole.nodes(theirs)
+                        + ". Nothing was served, and no empty group was created. Stop this host,"
+                        + " run the same restore into an empty directory, and start it from that.");
+    }
+
+    /** Returns whether {@link RestoreRole} created the record. No other has learners. */
+    private static boolean isRestored(@Nullable Founding founding) {
+        return founding != null && !founding.initial().learners().isEmpty();
+    }
+
+    /** Returns the nodes that must confirm the record. */
+    private List<NodeId> participants() {
+        Founding held = state.bootstrap.held();
+        return held != null && isRestored(held)
+                ? RestoreRole.nodes(held)
+                : state.bootstrap.initialNodes();
+    }
+
+    private boolean holdsRestoredData() {
+        Founding held = state.bootstrap.held();
+        return held != null && isRestored(held) && held.initial().isVoter(state.env.self());
     }
 
     private boolean isInitialVoter() {
@@ -256,6 +319,7 @@ public final class BootstrapRole extends RoleState {
         state.bootstrap.hold(theirs);
         state.configurations.begin(0, theirs.initial());
         roles.becomeFollower(state.terms.current());
+        state.histories.queryKnownHosts();
     }
 
     private void hold(Founding founding) {
@@ -273,18 +337,21 @@ public final class BootstrapRole extends RoleState {
 
     private void finish() {
         Founding held = state.bootstrap.held();
-        if (held != null && confirmed.values().containsAll(held.initial().voters())) {
+        if (held != null && confirmed.values().containsAll(held.initial().replicas())) {
             complete();
         }
     }
 
     private void complete() {
+        if (holdsRestoredData() && state.disk.durableIndex() < state.log.lastIndex()) {
+            return; // without its last entry, this replica would restart as the sole voter
+        }
         state.bootstrap.complete();
-        for (NodeId node : state.bootstrap.initialNodes()) {
+        for (NodeId node : participants()) {
             sendState(node);
         }
         roles.becomeFollower(state.terms.current());
-        state.duplicates.queryKnownHosts();
+        state.histories.queryKnownHosts();
         if (state.env.self().equals(firstLeader())) {
             roles.current().expediteElection();
         }
@@ -294,14 +361,14 @@ public final class BootstrapRole extends RoleState {
      * Derived from the group's UUID, which spreads the first leaders of many groups over the hosts.
      */
     private @Nullable ReplicaId firstLeader() {
+        Founding held = Objects.requireNonNull(state.bootstrap.held());
         List<ReplicaId> mayLead = new ArrayList<>();
-        for (ReplicaId voter : state.configurations.membership().voters()) {
+        for (ReplicaId voter : held.initial().voters()) {
             if (!voter.isWitness()) {
                 mayLead.add(voter);
             }
         }
-        Founding held = state.bootstrap.held();
-        return held == null || mayLead.isEmpty()
+        return mayLead.isEmpty()
                 ? null
                 : mayLead.get(Math.floorMod(held.uuid().hashCode(), mayLead.size()));
     }
@@ -314,9 +381,9 @@ public final class BootstrapRole extends RoleState {
         }
     }
 
-    /** Returns the other nodes from which bootstrap still needs a response. */
+    @Override
     public List<NodeId> awaited() {
-        TreeSet<NodeId> missing = new TreeSet<>(state.bootstrap.initialNodes());
+        TreeSet<NodeId> missing = new TreeSet<>(participants());
         missing.removeAll((state.bootstrap.held() == null ? newcomers : confirmed).keySet());
         if (missing.isEmpty() && state.bootstrap.held() == null) {
             missing.addAll(isCoordinator() ? silent : state.bootstrap.initialNodes().subList(0, 1));

@@ -100,12 +100,24 @@ public final class Follower extends RoleState {
     @Override
     public void onEnter() {
         earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
-        Membership membership = state.configurations.membership();
-        if (!membership.isJoint() && membership.voters().equals(List.of(state.env.self()))) {
+        // A listed host may be serving another history. One election timeout bounds the wait.
+        if (isSoleVoter() && !state.histories.awaitsAnswers()) {
             timer.expedite(); // the sole voter has no other leader to wait for
         } else if (state.knownLeader.hasResigned()) {
             timer.restartSoon();
         }
+    }
+
+    @Override
+    public void onHostsAnswered() {
+        if (isSoleVoter()) {
+            timer.expedite();
+        }
+    }
+
+    private boolean isSoleVoter() {
+        Membership membership = state.configurations.membership();
+        return !membership.isJoint() && membership.voters().equals(List.of(state.env.self()));
     }
 
     @Override

@@ -10,6 +10,7 @@ import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestReadIndex;
@@ -87,6 +88,9 @@ public final class LeaderQuiescence {
     public static boolean isActivity(Event event) {
         if (event instanceof Event.Received received) {
             Message message = received.message();
+            if (message instanceof FoundingState reply) {
+                return !reply.answer() || reply.founding() != null; // else the host lacks the group
+            }
             return !(message instanceof HeartbeatReply
                     || message instanceof AppendAccepted
                     || message instanceof RequestSleep

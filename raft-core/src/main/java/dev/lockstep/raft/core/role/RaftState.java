@@ -10,7 +10,7 @@ import dev.lockstep.raft.core.log.DurabilityTracker;
 import dev.lockstep.raft.core.log.LogTruncator;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.log.PersistBuilder;
-import dev.lockstep.raft.core.membership.DuplicateBootstrapDetector;
+import dev.lockstep.raft.core.membership.HistoryGuard;
 import dev.lockstep.raft.core.membership.MembershipNotifier;
 import dev.lockstep.raft.core.membership.NonMembers;
 import dev.lockstep.raft.core.read.LeasePromise;
@@ -58,7 +58,7 @@ public final class RaftState {
     public final LeasePromise promises;
     public final NonMembers nonMembers;
     public final MembershipNotifier notifier;
-    public final DuplicateBootstrapDetector duplicates;
+    public final HistoryGuard histories;
     public final DivergenceGuard divergence;
 
     RaftState(
@@ -139,8 +139,8 @@ public final class RaftState {
         notifier =
                 new MembershipNotifier(
                         env, outbox, configurations, corrupt, commits, recovered.beganAnew());
-        duplicates =
-                new DuplicateBootstrapDetector(
+        histories =
+                new HistoryGuard(
                         env,
                         bootstrap,
                         outbox,

@@ -7,6 +7,7 @@ import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.List;
@@ -24,8 +25,15 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     /** Creates the shared state and the first role, which the caller then announces and enters. */
     public RoleManager(Environment env, RecoveredReplica recovered, BootstrapState bootstrap) {
         state = new RaftState(env, recovered, bootstrap, this, this);
-        current =
-                bootstrap.isComplete() ? new Follower(state, this) : new BootstrapRole(state, this);
+        Founding held = bootstrap.held();
+        if (held != null && held.isProvisional()) {
+            current = new RestoreRole(state, this, held);
+        } else {
+            current =
+                    bootstrap.isComplete()
+                            ? new Follower(state, this)
+                            : new BootstrapRole(state, this);
+        }
     }
 
     public RaftState state() {

@@ -21,7 +21,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The state and event handlers of one role. Each role transition creates a new instance. */
-public abstract sealed class RoleState permits BootstrapRole, Follower, Candidate, Leader {
+public abstract sealed class RoleState
+        permits RestoreRole, BootstrapRole, Follower, Candidate, Leader {
     final RaftState state;
     final RoleManager roles;
 
@@ -116,8 +117,16 @@ public abstract sealed class RoleState permits BootstrapRole, Follower, Candidat
             state.nonMembers.heard(from, state.env.now());
         }
         if (!theirs.answer()) {
-            state.outbox.sendDurably(from, state.bootstrap.state(true));
+            state.outbox.sendDurably(from, state.histories.state(true));
         }
+    }
+
+    /** Called when all hosts that a sole voter queried at startup have answered. */
+    public void onHostsAnswered() {}
+
+    /** Returns the other nodes from which bootstrap still needs a response. */
+    public List<NodeId> awaited() {
+        return List.of();
     }
 
     /** Called when this replica has computed a state hash. */

@@ -70,9 +70,28 @@ public final class BootstrapState {
         return held != null && theirs != null && held.sameAs(theirs);
     }
 
+    /** Returns whether the records name different histories, or different restores. */
+    public boolean conflictsWith(@Nullable Founding theirs) {
+        return held != null
+                && theirs != null
+                && (held.complete()
+                        ? theirs.complete()
+                        : held.isProvisional() && theirs.isProvisional())
+                && !held.sameAs(theirs);
+    }
+
     public FoundingState state(boolean answer) {
+        return state(answer, List.of());
+    }
+
+    /** Returns the state to send, with the members of a group that has a leader. */
+    public FoundingState state(boolean answer, List<NodeId> serving) {
         // An empty list makes this a plain query: the sender is not taken for an initial voter.
-        return new FoundingState(mayBootstrap ? initialNodes : List.of(), held, answer);
+        return new FoundingState(
+                mayBootstrap ? initialNodes : List.of(),
+                held,
+                answer,
+                isComplete() ? serving : null);
     }
 
     /** Makes the next drain persist the record again, if there is one. */

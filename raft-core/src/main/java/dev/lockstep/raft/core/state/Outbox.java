@@ -82,6 +82,11 @@ public final class Outbox {
         }
     }
 
+    /** Sends a message that promises nothing from a halted replica. */
+    public void sendAfterHalt(ReplicaId to, Message message) {
+        effects.add(0, new Effect.Send(to, message, false)); // a Halt effect must be last
+    }
+
     /**
      * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
      */

@@ -116,11 +116,14 @@ public final class ReplicaQuiescence {
 
     /**
      * Returns whether a connection event must be delivered now. A quiescent leader needs it if it
-     * quiesced without that peer, or has lost its quorum.
+     * quiesced without that peer, or has lost its quorum. Any replica needs it if the peer may have
+     * another history.
      */
     boolean needsEvent(NodeId peer, boolean connected) {
         return !quiescent
-                || (connected ? core.sleepsWithout(peer) : !core.reachesQuorum(this::isConnected));
+                || (connected
+                        ? core.sleepsWithout(peer) || core.queriesOnConnect(peer)
+                        : !core.reachesQuorum(this::isConnected));
     }
 
     private boolean isConnected(NodeId peer) {

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.backup.ReplicaData;
@@ -35,10 +36,17 @@ final class ReplicaCopier {
     private final GroupId group;
     private LogPosition last = LogPosition.ZERO;
     private long timestampMillis;
+    private @Nullable Founding provisional;
 
     ReplicaCopier(LogStore target, GroupId group) {
         this.target = target;
         this.group = group;
+    }
+
+    /** Makes the new group wait for the other voters of a restore, unless the record is null. */
+    ReplicaCopier awaiting(@Nullable Founding record) {
+        provisional = record;
+        return this;
     }
 
     /** Copies the data with its positions and membership unchanged. */
@@ -69,7 +77,7 @@ final class ReplicaCopier {
         ReplicaId self = target.replica(group).id();
         Membership alone = Membership.ofVoters(List.of(self));
         begin(
-                new Founding(UUID.randomUUID(), alone, true),
+                provisional != null ? provisional : new Founding(UUID.randomUUID(), alone, true),
                 new HardState(term, null, longestPromiseNanos));
         copy(content, renumbering, alone);
         long time = Math.max(System.currentTimeMillis(), timestampMillis);
@@ -84,6 +92,12 @@ final class ReplicaCopier {
                         MembershipFormat.encode(alone));
         append(List.of(marker, configuration));
         return configuration.position();
+    }
+
+    /** Creates a replica that receives the restored data from the first voter. */
+    void createWithoutData() throws IOException {
+        RecoveredReplica unused = target.replica(group); // creates it
+        begin(provisional, HardState.INITIAL);
     }
 
     private void begin(@Nullable Founding founding, HardState hardState) throws IOException {

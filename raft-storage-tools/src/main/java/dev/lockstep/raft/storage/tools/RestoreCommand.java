@@ -2,9 +2,9 @@ package dev.lockstep.raft.storage.tools;
 
 import dev.lockstep.raft.applied.Renumbering;
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the first host of a new cluster from backups, one per group. */
+/** Creates a host of a new cluster from backups, one per group. */
 final class RestoreCommand {
     /**
      * The default index offset for a backup without a snapshot, where each skipped index needs a
@@ -35,6 +35,7 @@ final class RestoreCommand {
      *     snapshot
      * @param termFloor the offset added to terms
      * @param term the last term of the restored log
+     * @param provisional the record that several voters compare; null for a sole voter
      */
     private record GroupPlan(
             Path file,
@@ -43,9 +44,13 @@ final class RestoreCommand {
             long floor,
             long padding,
             long termFloor,
-            long term) {
+            long term,
+            @Nullable Founding provisional) {
         static GroupPlan of(
-                BackupReader backup, @Nullable Long givenIndex, @Nullable Long givenTerm)
+                BackupReader backup,
+                RestoreVoters voters,
+                @Nullable Long givenIndex,
+                @Nullable Long givenTerm)
                 throws IOException {
             Path file = backup.file();
             boolean jumps = backup.snapshot() != null;
@@ -69,7 +74,14 @@ final class RestoreCommand {
                     new Renumbering(backup.base(), jumps ? termFloor : 0, jumps ? floor : 0);
             long term = Math.addExact(backup.header().term(), termFloor) + 1;
             return new GroupPlan(
-                    file, backup, renumbering, floor, jumps ? 0 : floor, termFloor, term);
+                    file,
+                    backup,
+                    renumbering,
+                    floor,
+                    jumps ? 0 : floor,
+                    termFloor,
+                    term,
+                    voters.provisional(backup, givenIndex, givenTerm));
         }
 
         BackupHeader header() {
@@ -93,7 +105,7 @@ final class RestoreCommand {
      */
     void run(
             ClusterId cluster,
-            NodeId node,
+            RestoreVoters voters,
             @Nullable Long indexFloor,
             @Nullable Long termFloor,
             boolean yes)
@@ -102,7 +114,7 @@ final class RestoreCommand {
         TreeMap<GroupId, GroupPlan> groups = new TreeMap<>();
         for (BackupReader backup : sources.open()) {
             Path file = backup.file();
-            GroupPlan raised = GroupPlan.of(backup, indexFloor, termFloor);
+            GroupPlan raised = GroupPlan.of(backup, voters, indexFloor, termFloor);
             checkName(cluster, raised.header());
             GroupPlan other = groups.put(raised.header().group(), raised);
             if (other != null) {
@@ -115,20 +127,29 @@ final class RestoreCommand {
                                 + "'. Nothing was changed. Specify one backup per group.");
             }
         }
-        groups.values().forEach(this::printPlan);
+        groups.values().forEach(each -> printPlan(each, voters));
         terminal.print(
-                "This will restore into %s as cluster %s, with node %s as the only "
-                        + "voter. Every write acknowledged after the backup is lost. The old "
+                "This will restore into %s as cluster %s, with %s."
+                        + " Every write acknowledged after the backup is lost. The old "
                         + "cluster's hosts must stay down.",
-                into, cluster, node);
+                into, cluster, voters.describe());
         terminal.confirm(yes);
-        make(cluster, node, groups);
+        make(cluster, voters, groups);
+        if (!voters.isAlone()) {
+            terminal.print(
+                    "Created %s. The restore is recorded in its file '%s'. Run the same command"
+                            + " with the same backups on each of %s, then start them all. They"
+                            + " serve once they have compared their backups and %s has sent the"
+                            + " data to a majority.",
+                    into, AuditRecord.FILE, voters.all(), voters.all().get(0));
+            return;
+        }
         terminal.print(
                 "Created %s. The restore is recorded in its file '%s' and at the end "
                         + "of each group's log. Start node %s of cluster %s from it, then start"
                         + " the other hosts from empty directories and add them with "
                         + "'lockstep members add' or changeMembers.",
-                into, AuditRecord.FILE, node, cluster);
+                into, AuditRecord.FILE, voters.self(), cluster);
     }
 
     private static void checkName(ClusterId cluster, BackupHeader header) throws RefusedException {
@@ -141,33 +162,35 @@ final class RestoreCommand {
         }
     }
 
-    private void make(ClusterId cluster, NodeId node, Map<GroupId, GroupPlan> groups)
+    private void make(ClusterId cluster, RestoreVoters voters, Map<GroupId, GroupPlan> groups)
             throws IOException {
         StringBuilder auditTexts = new StringBuilder();
-        try (NewDirectory made = NewDirectory.ofNewCluster(into, cluster, node)) {
+        try (NewDirectory made = NewDirectory.ofNewCluster(into, cluster, voters.self())) {
             for (GroupPlan each : groups.values()) {
-                String auditText = auditText(each, cluster, node);
-                LogPosition marker =
+                String auditText = auditText(each, cluster, voters);
+                auditTexts.append(auditTexts.isEmpty() ? "" : "; ").append(auditText);
+                ReplicaCopier copier =
                         new ReplicaCopier(made.store(), each.header().group())
-                                .copyAsNewGroup(
-                                        each.backup(),
-                                        each.renumbering(),
-                                        each.term(),
-                                        0,
-                                        each.padding(),
-                                        AuditRecord.now(auditText).text());
-                auditTexts
-                        .append(auditTexts.isEmpty() ? "" : "; ")
-                        .append(auditText)
-                        .append(" (recorded in entry ")
-                        .append(marker.index() - 1)
-                        .append(")");
+                                .awaiting(each.provisional());
+                if (!voters.storesData()) {
+                    copier.createWithoutData();
+                    continue;
+                }
+                LogPosition marker =
+                        copier.copyAsNewGroup(
+                                each.backup(),
+                                each.renumbering(),
+                                each.term(),
+                                0,
+                                each.padding(),
+                                AuditRecord.now(auditText).text());
+                auditTexts.append(" (recorded in entry ").append(marker.index() - 1).append(")");
             }
             made.finish(null, AuditRecord.now(auditTexts.toString()));
         }
     }
 
-    private static String auditText(GroupPlan raised, ClusterId cluster, NodeId node) {
+    private static String auditText(GroupPlan raised, ClusterId cluster, RestoreVoters voters) {
         BackupHeader header = raised.header();
         return "restored group '"
                 + header.group()
@@ -183,15 +206,14 @@ final class RestoreCommand {
                 + Instant.ofEpochMilli(header.createdMillis())
                 + ", as cluster "
                 + cluster
-                + " with node "
-                + node
-                + " as its only voter; index raised by "
-                + raised.floor()
-                + ", term by "
-                + raised.termFloor();
+                + " with "
+                + voters.describe()
+                + (voters.storesData()
+                        ? "; index raised by " + raised.floor() + ", term by " + raised.termFloor()
+                        : "; the data comes from " + voters.all().get(0));
     }
 
-    private void printPlan(GroupPlan raised) {
+    private void printPlan(GroupPlan raised, RestoreVoters voters) {
         BackupHeader header = raised.header();
         terminal.print(
                 "%s: group '%s' of cluster %s, made at %s by node %s, up to %s",
@@ -201,6 +223,9 @@ final class RestoreCommand {
                 Instant.ofEpochMilli(header.createdMillis()),
                 header.node(),
                 header.last());
+        if (!voters.storesData()) {
+            return; // the first voter's clock decides the positions
+        }
         terminal.print(
                 "  The restored log will end after index %d, and the next term will "
                         + "be above %d. If the old cluster reached these values, raise "

@@ -191,8 +191,8 @@ final class StorageCommand {
 
     @Command(
             description = {
-                "Creates the first host of a new cluster from backups, one per group.",
-                "The host is the only voter. Terms and indexes are raised above those"
+                "Creates a host of a new cluster from backups, one per group.",
+                "Without --voters it is the only voter. Terms and indexes are raised above those"
                         + " of the old cluster."
             })
     int restore(
@@ -225,6 +225,14 @@ final class StorageCommand {
                             description = "The host's name in the new cluster.")
                     NodeId node,
             @Option(
+                            names = "--voters",
+                            paramLabel = "NAME",
+                            split = ",",
+                            description =
+                                    "All voters of the new cluster, as names or as the peers list."
+                                            + " Restore the same backups on each.")
+                    @Nullable List<String> voterNames,
+            @Option(
                             names = "--index-floor",
                             paramLabel = "N",
                             description =
@@ -243,9 +251,16 @@ final class StorageCommand {
             throws IOException {
         checkFloor("restore", indexFloor);
         checkFloor("restore", termFloor);
+        RestoreVoters voters;
+        try {
+            voters = RestoreVoters.parse(node, voterNames);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(
+                    spec().subcommands().get("restore"), "invalid --voters: " + e.getMessage());
+        }
         new RestoreCommand(
                         terminal(), new RestoreSources(terminal(), backups, allowIncomplete), into)
-                .run(cluster, node, indexFloor, termFloor, yes);
+                .run(cluster, voters, indexFloor, termFloor, yes);
         return DONE;
     }
 

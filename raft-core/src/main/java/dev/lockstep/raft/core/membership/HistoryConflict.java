@@ -1,0 +1,116 @@
+package dev.lockstep.raft.core.membership;
+
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * The connected replicas that have another history of the group, and the rule for who continues.
+ *
+ * <p>A replica continues only if its own side has more hosts than the other side. The other side
+ * consists of the hosts that reported another history, and their members if they have a leader. A
+ * node that both sides list as a member counts for neither until it reports. Each replica's own
+ * side is therefore a subset of what its opponent counts against itself, so of two replicas that
+ * have leaders at most one continues. A leftover host without a leader counts only itself.
+ */
+final class HistoryConflict {
+    private record Report(ReplicaId from, Founding founding, FoundingState state) {}
+
+    private final ReplicaId self;
+    private final TreeMap<NodeId, Report> reports = new TreeMap<>();
+
+    HistoryConflict(ReplicaId self) {
+        this.self = self;
+    }
+
+    void heard(ReplicaId from, FoundingState state) {
+        reports.put(from.node(), new Report(from, Objects.requireNonNull(state.founding()), state));
+    }
+
+    /** Forgets a node's report, and returns whether none is left. */
+    boolean forget(NodeId node) {
+        reports.remove(node);
+        return reports.isEmpty();
+    }
+
+    boolean includes(ReplicaId replica) {
+        Report report = reports.get(replica.node());
+        return report != null && report.from().equals(replica);
+    }
+
+    List<ReplicaId> replicas() {
+        return reports.values().stream().map(Report::from).toList();
+    }
+
+    boolean mustHalt(Founding held, Membership membership) {
+        TreeSet<NodeId> ours = new TreeSet<>();
+        membership.replicas().forEach(member -> ours.add(member.node()));
+        TreeSet<NodeId> theirs = new TreeSet<>();
+        TreeSet<NodeId> claimed = new TreeSet<>();
+        for (Report report : reports.values()) {
+            List<NodeId> serving = report.state().serving();
+            if (serving != null) {
+                claimed.addAll(serving);
+            } else if (haltsItself(report, held)) {
+                continue;
+            } else if (mayHaveQuorum(report.founding().initial())) {
+                return true; // an earlier version does not yield, so this side must
+            }
+            theirs.add(report.from().node());
+        }
+        if (theirs.isEmpty() || (claimed.isEmpty() && !membership.contains(self))) {
+            return false; // a non-member may know only a small part of its side
+        }
+        claimed.stream().filter(node -> !ours.contains(node)).forEach(theirs::add);
+        theirs.remove(self.node());
+        ours.removeAll(claimed);
+        ours.removeAll(reports.keySet());
+        ours.add(self.node());
+        return ours.size() <= theirs.size();
+    }
+
+    /**
+     * An earlier version halts only as a sole initial voter whose node founded this history too.
+     */
+    private static boolean haltsItself(Report report, Founding held) {
+        return report.founding().initial().voters().equals(List.of(report.from()))
+                && held.initial().on(report.from().node()) != null;
+    }
+
+    private boolean mayHaveQuorum(Membership initial) {
+        return 2 * initial.voters().stream().filter(this::includes).count()
+                > initial.voters().size();
+    }
+
+    Fault fault(Founding held) {
+        List<String> others =
+                reports.values().stream()
+                        .map(report -> report.from() + " has " + describe(report.founding()))
+                        .toList();
+        return new Fault(
+                Fault.Code.FOUNDING_MISMATCH,
+                self
+                        + " has "
+                        + describe(held)
+                        + ", but met another group of the same name: "
+                        + String.join("; ", others)
+                        + ". They were bootstrapped, restored or recovered separately, so neither"
+                        + " has the other's acknowledged writes. This replica has stopped; nothing"
+                        + " was erased. Choose the history to keep. Stop the hosts of the others,"
+                        + " move their directories aside, start them with empty ones and add them"
+                        + " through a membership change. On the hosts that you keep, run"
+                        + " 'lockstep storage clear-fault'. To restore one backup on several nodes, use 'lockstep storage"
+                        + " restore --voters'.");
+    }
+
+    private static String describe(Founding founding) {
+        return "history " + founding.uuid() + ", started by " + founding.initial().replicas();
+    }
+}

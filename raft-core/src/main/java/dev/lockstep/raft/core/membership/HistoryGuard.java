@@ -1,0 +1,222 @@
+package dev.lockstep.raft.core.membership;
+
+import dev.lockstep.raft.core.log.Configurations;
+import dev.lockstep.raft.core.state.BootstrapState;
+import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.KnownLeader;
+import dev.lockstep.raft.core.state.Outbox;
+import dev.lockstep.raft.core.state.RoleTransitions;
+import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.InstallPosition;
+import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.ReadIndexReply;
+import dev.lockstep.raft.message.RequestPreVote;
+import dev.lockstep.raft.message.RequestSleep;
+import dev.lockstep.raft.message.RequestVote;
+import dev.lockstep.raft.message.TimeoutNow;
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.Membership;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps two histories of a group apart. Each bootstrap, restore or recovery starts a history, which
+ * its bootstrap record identifies. A replica never changes its history, so a member needs no check.
+ *
+ * <p>A replica exchanges records with every other host when it opens and when that host connects.
+ * It also asks an unknown leader or candidate, and ignores it until it has responded, because
+ * entries of two histories can have equal positions. {@link HistoryConflict} decides whether a
+ * replica that has met another history must halt.
+ */
+public final class HistoryGuard {
+    private final Environment env;
+    private final BootstrapState bootstrap;
+    private final Outbox outbox;
+    private final KnownLeader knownLeader;
+    private final Configurations configurations;
+    private final NonMembers nonMembers;
+    private final RoleTransitions transitions;
+
+    /** The hosts that a sole voter waits for before its first election; null if there are none. */
+    private @Nullable TreeSet<NodeId> unanswered;
+
+    /** Null unless a connected host has another history. */
+    private @Nullable HistoryConflict conflict;
+
+    /** The configuration counter as last told to the other history, or -1 without a leader. */
+    private long announced;
+
+    public HistoryGuard(
+            Environment env,
+            BootstrapState bootstrap,
+            Outbox outbox,
+            KnownLeader knownLeader,
+            Configurations configurations,
+            NonMembers nonMembers,
+            RoleTransitions transitions) {
+        this.env = env;
+        this.bootstrap = bootstrap;
+        this.outbox = outbox;
+        this.knownLeader = knownLeader;
+        this.configurations = configurations;
+        this.nonMembers = nonMembers;
+        this.transitions = transitions;
+    }
+
+    /** Queries the hosts known at startup that are not members. */
+    public void queryKnownHosts() {
+        TreeSet<NodeId> hosts = new TreeSet<>(bootstrap.initialNodes());
+        hosts.addAll(bootstrap.others());
+        hosts.removeIf(node -> !queries(node));
+        hosts.forEach(this::ask);
+        unanswered = !hosts.isEmpty() && isSoleVoter() ? hosts : null;
+    }
+
+    /** Returns whether this is a sole voter that has yet to hear from a host that it lists. */
+    public boolean awaitsAnswers() {
+        return unanswered != null;
+    }
+
+    /** Returns whether the host is queried when it connects. */
+    public boolean queries(NodeId node) {
+        return bootstrap.isComplete()
+                && !node.equals(env.self().node())
+                && configurations.membership().on(node) == null;
+    }
+
+    public void onConnected(NodeId node) {
+        if (queries(node)) {
+            ask(node);
+        }
+    }
+
+    public void onDisconnected(NodeId node) {
+        forget(node);
+    }
+
+    /** Returns whether to drop a message because it may come from another history. */
+    public boolean isSuspect(ReplicaId from, Message message) {
+        if (conflict != null && conflict.includes(from)) {
+            if (isFromLeaderOrCandidate(message)) {
+                ask(from.node()); // it may not have heard of this history yet
+            }
+            return true;
+        }
+        if (from.equals(knownLeader.replica())
+                || !isFromLeaderOrCandidate(message)
+                || isOfThisHistory(from)) {
+            return false;
+        }
+        ask(from.node());
+        return true;
+    }
+
+    private boolean isOfThisHistory(ReplicaId replica) {
+        Founding held = bootstrap.held();
+        return configurations.mentions(replica)
+                || (held != null && held.initial().contains(replica))
+                || replica.equals(nonMembers.on(replica.node(), configurations.membership()));
+    }
+
+    private static boolean isFromLeaderOrCandidate(Message message) {
+        return message instanceof AppendEntries
+                || message instanceof Heartbeat
+                || message instanceof InstallSnapshot
+                || message instanceof InstallPosition
+                || message instanceof RequestSleep
+                || message instanceof TimeoutNow
+                || message instanceof ReadIndexReply
+                || message instanceof RequestPreVote
+                || message instanceof RequestVote;
+    }
+
+    private boolean isSoleVoter() {
+        Membership membership = configurations.membership();
+        return !membership.isJoint() && membership.voters().equals(List.of(env.self()));
+    }
+
+    private void ask(NodeId node) {
+        outbox.sendDurably(Outbox.anyOn(node), state(false));
+    }
+
+    /** Returns this replica's bootstrap state, with its members if the group has a leader. */
+    public FoundingState state(boolean answer) {
+        return bootstrap.isComplete() && knownLeader.replica() != null
+                ? bootstrap.state(answer, members())
+                : bootstrap.state(answer);
+    }
+
+    private List<NodeId> members() {
+        return configurations.membership().replicas().stream().map(ReplicaId::node).toList();
+    }
+
+    /** Compares the sender's history with this one, and returns whether this replica halted. */
+    public boolean haltIfOutnumbered(ReplicaId from, FoundingState theirs) {
+        if (unanswered != null && unanswered.remove(from.node()) && unanswered.isEmpty()) {
+            unanswered = null;
+        }
+        if (!bootstrap.isComplete() || !bootstrap.conflictsWith(theirs.founding())) {
+            forget(from.node());
+            return false;
+        }
+        if (conflict == null) {
+            conflict = new HistoryConflict(env.self());
+            announced = announcement();
+        }
+        boolean isNew = !conflict.includes(from);
+        conflict.heard(from, theirs);
+        if (decide(conflict)) {
+            return true;
+        }
+        if (isNew && theirs.answer()) { // an announcement gets no reply otherwise
+            outbox.sendDurably(from, state(true));
+        }
+        return false;
+    }
+
+    /** Tells the other history when this one gains or loses its leader, or changes its members. */
+    public void review() {
+        if (unanswered != null && knownLeader.replica() != null) {
+            unanswered = null;
+        }
+        if (conflict != null && announced != announcement()) {
+            announced = announcement();
+            if (!decide(conflict)) {
+                conflict.replicas().forEach(other -> outbox.sendDurably(other, state(true)));
+            }
+        }
+    }
+
+    private long announcement() {
+        return knownLeader.replica() == null ? -1 : configurations.changes();
+    }
+
+    private boolean decide(HistoryConflict known) {
+        Founding held = bootstrap.held();
+        if (held == null || !known.mustHalt(held, configurations.membership())) {
+            return false;
+        }
+        transitions.halt(known.fault(held));
+        known.replicas().forEach(other -> outbox.sendAfterHalt(other, bootstrap.state(true)));
+        return true;
+    }
+
+    /** Answers a conflicting query after a halt, so that a host that starts later also stops. */
+    public void answerAfterHalt(ReplicaId from, FoundingState theirs) {
+        if (!theirs.answer() && bootstrap.conflictsWith(theirs.founding())) {
+            outbox.sendAfterHalt(from, bootstrap.state(true));
+        }
+    }
+
+    private void forget(NodeId node) {
+        if (conflict != null && conflict.forget(node)) {
+            conflict = null;
+        }
+    }
+}

@@ -1,0 +1,192 @@
+package dev.lockstep.raft.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+
+/**
+ * Simulates hosts that all list each other and start from given disks, which may belong to
+ * different histories. The seed decides the order of messages and syncs, and what a crash keeps.
+ */
+final class HistoryWorld {
+    private static final long TICK_NANOS = 10_000_000;
+
+    private record Flight(ReplicaId from, NodeId to, Message message) {}
+
+    private final SplittableRandom random;
+    private final List<NodeId> peers = new ArrayList<>();
+    private final TreeMap<NodeId, Host> hosts = new TreeMap<>();
+    private final List<Flight> network = new ArrayList<>();
+    private boolean partitioned;
+
+    final class Host {
+        final ReplicaId id;
+        final SimDisk disk;
+
+        /** Persists, and the messages that wait for them. */
+        private final List<Effect> waiting = new ArrayList<>();
+
+        private Driven driven;
+        boolean hasLed;
+
+        private Host(ReplicaId id, SimDisk disk) {
+            this.id = id;
+            this.disk = disk;
+        }
+
+        RaftCore core() {
+            return driven.core;
+        }
+
+        void start() {
+            driven =
+                    new Driven(
+                            RaftOptions.defaults(), disk.recovered(id), peers, random.nextLong());
+            for (Host other : running()) {
+                if (other != this && !partitioned) {
+                    other.driven.step(new Event.Connected(id.node()));
+                }
+            }
+        }
+
+        void crash() {
+            disk.crash(random);
+            waiting.clear();
+            driven = null;
+            network.removeIf(flight -> flight.to().equals(id.node()));
+            running().forEach(other -> other.driven.step(new Event.Disconnected(id.node())));
+        }
+
+        private void tick() {
+            driven.pass(TICK_NANOS);
+            driven.step(Event.Wake.INSTANCE);
+            for (Effect effect : driven.drainWithoutDisk()) {
+                if (effect instanceof Effect.Persist persist) {
+                    disk.append(persist);
+                    waiting.add(persist);
+                } else if (effect instanceof Effect.Send send && send.afterPersist()) {
+                    waiting.add(send);
+                } else if (effect instanceof Effect.Send send) {
+                    send(send);
+                } else if (effect instanceof Effect.Load load) {
+                    List<Entry> entries =
+                            disk.durableEntries().stream()
+                                    .filter(each -> each.index() >= load.from())
+                                    .toList();
+                    driven.step(new Event.Loaded(load.from(), entries));
+                }
+            }
+            driven.effects.clear();
+            while (!waiting.isEmpty() && random.nextInt(4) > 0) {
+                Effect next = waiting.remove(0);
+                if (next instanceof Effect.Persist persist) {
+                    disk.syncOldest();
+                    driven.step(new Event.Persisted(persist.token()));
+                } else if (core().fault() == null) {
+                    send((Effect.Send) next);
+                }
+            }
+            hasLed |= core().role() == Role.LEADER;
+        }
+
+        private void send(Effect.Send send) {
+            if (!partitioned) {
+                network.add(new Flight(id, send.to().node(), send.message()));
+            }
+        }
+    }
+
+    HistoryWorld(long seed, int size) {
+        random = new SplittableRandom(seed);
+        for (int i = 1; i <= size; i++) {
+            peers.add(NodeId.of("n" + i));
+        }
+    }
+
+    /** Starts a host, in place of any other on its node. */
+    Host start(ReplicaId id, SimDisk disk) {
+        Host host = new Host(id, disk);
+        Host former = hosts.put(id.node(), host);
+        if (former != null && former.driven != null) {
+            former.crash();
+        }
+        host.start();
+        return host;
+    }
+
+    List<Host> running() {
+        return hosts.values().stream().filter(host -> host.driven != null).toList();
+    }
+
+    List<Host> leaders() {
+        return running().stream().filter(host -> host.core().role() == Role.LEADER).toList();
+    }
+
+    void disconnectAll() {
+        partitioned = true;
+    }
+
+    void connectAll() {
+        partitioned = false;
+        for (Host host : running()) {
+            for (Host other : running()) {
+                if (other != host) {
+                    host.driven.step(new Event.Connected(other.id.node()));
+                }
+            }
+        }
+    }
+
+    /** Crashes and restarts random hosts while the given number of ticks pass. */
+    void runWithCrashes(int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            run(1);
+            if (random.nextInt(6) == 0) {
+                Host victim = running().get(random.nextInt(running().size()));
+                victim.crash();
+                victim.start();
+            }
+        }
+    }
+
+    void settle() {
+        run(800);
+    }
+
+    void run(int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            running().forEach(Host::tick);
+            while (!network.isEmpty() && random.nextInt(20) > 0) {
+                Flight flight = network.remove(random.nextInt(Math.min(3, network.size())));
+                Host to = hosts.get(flight.to());
+                if (to != null && to.driven != null) {
+                    to.driven.receive(flight.from(), flight.message());
+                }
+            }
+            checkNoneFollowsAnotherHistory();
+        }
+    }
+
+    private void checkNoneFollowsAnotherHistory() {
+        for (Host host : running()) {
+            ReplicaId leader = host.core().leader();
+            Host leading = leader == null ? null : hosts.get(leader.node());
+            if (leading != null && leading.id.equals(leader)) {
+                assertThat(leading.disk.founding().uuid())
+                        .as("%s follows %s", host.id, leader)
+                        .isEqualTo(host.core().foundingState().founding().uuid());
+            }
+        }
+    }
+}

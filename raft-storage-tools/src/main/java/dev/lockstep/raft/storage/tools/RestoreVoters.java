@@ -1,0 +1,87 @@
+package dev.lockstep.raft.storage.tools;
+
+import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.backup.BackupHeader;
+import dev.lockstep.raft.runtime.backup.BackupReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The voters of a restored cluster.
+ *
+ * @param self the node that this restore is for
+ * @param all all voters, sorted
+ */
+record RestoreVoters(NodeId self, List<NodeId> all) {
+    /**
+     * Parses the {@code --voters} option.
+     *
+     * @param listed names, or peers as {@code name=host:port}; null if the node is the only voter
+     * @throws IllegalArgumentException if a name is invalid or repeated, or the node is missing
+     */
+    static RestoreVoters parse(NodeId self, @Nullable List<String> listed) {
+        if (listed == null) {
+            return new RestoreVoters(self, List.of(self));
+        }
+        TreeSet<NodeId> all = new TreeSet<>();
+        for (String each : listed) {
+            NodeId voter = NodeId.of(each.split("=", 2)[0].strip());
+            if (!all.add(voter)) {
+                throw new IllegalArgumentException(voter + " is named twice");
+            }
+        }
+        if (!all.contains(self)) {
+            throw new IllegalArgumentException(
+                    all
+                            + " does not include this node, "
+                            + self
+                            + ". A node that is not listed needs no restore: start it with an"
+                            + " empty directory and add it");
+        }
+        return new RestoreVoters(self, List.copyOf(all));
+    }
+
+    boolean isAlone() {
+        return all.size() == 1;
+    }
+
+    /** Returns whether this node stores the data, which the others receive from it. */
+    boolean storesData() {
+        return self.equals(all.get(0));
+    }
+
+    /**
+     * Returns the record that the voters compare at their first start, or null for a sole voter. It
+     * covers the uncompressed content and the floors as given, and nothing that depends on a clock.
+     */
+    @Nullable Founding provisional(
+            BackupReader backup, @Nullable Long indexFloor, @Nullable Long termFloor) {
+        if (isAlone()) {
+            return null;
+        }
+        BackupHeader header = backup.header();
+        String identity =
+                String.join(
+                        " ",
+                        header.founding().toString(),
+                        header.node().value(),
+                        Long.toString(header.createdMillis()),
+                        Long.toString(header.last().term()),
+                        Long.toString(header.last().index()),
+                        Long.toString(backup.bytes()),
+                        Integer.toString(backup.checksum()),
+                        String.valueOf(indexFloor),
+                        String.valueOf(termFloor));
+        return Founding.provisional(
+                UUID.nameUUIDFromBytes(identity.getBytes(StandardCharsets.UTF_8)), all);
+    }
+
+    /** Describes the node's place in the cluster, to follow "with". */
+    String describe() {
+        return "node " + self + (isAlone() ? " as the only voter" : " as one of the voters " + all);
+    }
+}
