@@ -12,11 +12,13 @@
 
     <artifactId>compatibility-upgrade</artifactId>
     <name>Lockstep compatibility gate</name>
-    <description>Builds the released commit and checks its API, data and processes against this version.</description>
+    <description>Builds the released commits and checks their API, data and processes against this version.</description>
 
     <properties>
-        <lockstep.released>b7d4f7bca62fde3ffb22ab6492bdccc585b32d3b</lockstep.released>
-        <!-- The tests share one build of the released commit. -->
+        <lockstep.first-release>b7d4f7bca62fde3ffb22ab6492bdccc585b32d3b</lockstep.first-release>
+        <!-- The latest release. The harness also upgrades from it. -->
+        <lockstep.released>4209f61bc6ca237453455b79a8e082df764d04f2</lockstep.released>
+        <!-- The tests share one build of each release. -->
         <lockstep.forks>1</lockstep.forks>
         <!-- Test dependencies only: japicmp's own libraries need not converge. -->
         <enforcer.skip>true</enforcer.skip>
@@ -48,8 +50,25 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
-            <artifactId>raft-storage-tools</artifactId>
+            <artifactId>raft-cli</artifactId>
             <scope>test</scope>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-coordination</artifactId>
+            <scope>test</scope>
+        </dependency>
+        <dependency>
+            <!-- Only its API is compared, so the servers under test need not load Spring. -->
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-spring-boot-starter</artifactId>
+            <scope>test</scope>
+            <exclusions>
+                <exclusion>
+                    <groupId>*</groupId>
+                    <artifactId>*</artifactId>
+                </exclusion>
+            </exclusions>
         </dependency>
         <dependency>
             <groupId>com.github.siom79.japicmp</groupId>
@@ -73,6 +92,7 @@
                 <artifactId>maven-failsafe-plugin</artifactId>
                 <configuration>
                     <systemPropertyVariables>
+                        <lockstep.first-release>${lockstep.first-release}</lockstep.first-release>
                         <lockstep.released>${lockstep.released}</lockstep.released>
                         <maven.home>${maven.home}</maven.home>
                         <maven.repo.local>${settings.localRepository}</maven.repo.local>

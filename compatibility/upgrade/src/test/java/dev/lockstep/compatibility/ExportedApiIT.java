@@ -10,32 +10,54 @@ import japicmp.filter.JavadocLikePackageFilter;
 import japicmp.model.JApiClass;
 import japicmp.output.OutputFilter;
 import japicmp.output.stdout.StdoutOutputGenerator;
+import java.io.IOException;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Compares every package that the released version exports with this version, using japicmp. */
+/** Compares every package that a release exports with this version, using japicmp. */
 class ExportedApiIT {
+    /** Optional dependencies, and those of modules that the KV server does not use. */
+    private static final Pattern ABSENT_LIBRARIES =
+            Pattern.compile(
+                    "(org\\.(junit|springframework|testcontainers)|net\\.javacrumbs|com\\.github|redis)\\..*");
+
+    static List<Arguments> releasedModules() throws Exception {
+        List<Arguments> modules = new ArrayList<>();
+        for (Release release : Release.values()) {
+            published(release.source()).forEach(name -> modules.add(Arguments.of(release, name)));
+        }
+        return modules;
+    }
+
+    /** A new module is compared as soon as a release has it, which needs its jar here. */
+    @Test
+    void everyPublishedModuleIsGated() throws Exception {
+        assertThat(published(Path.of("../..")))
+                .containsAll(published(Release.LATEST.source()))
+                .contains("raft-core", "raft-spring-boot-starter")
+                .allSatisfy(
+                        name -> {
+                            assertThat(name).as("build-release builds raft-*").startsWith("raft-");
+                            assertThat(Version.current().jar(name)).isRegularFile();
+                        });
+    }
+
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "raft-core",
-                "raft-storage",
-                "raft-storage-tools",
-                "raft-transport-netty",
-                "raft-metrics-micrometer",
-                "raft-testkit"
-            })
-    void exportedApiIsSourceAndBinaryCompatible(String artifact) throws Exception {
-        Version released = Version.released();
+    @MethodSource("releasedModules")
+    void exportedApiIsSourceAndBinaryCompatible(Release release, String artifact) throws Exception {
+        Version released = release.version();
         Version current = Version.current();
         ModuleDescriptor before = module(released.jar(artifact));
         ModuleDescriptor after = module(current.jar(artifact));
@@ -50,11 +72,17 @@ class ExportedApiIT {
                 .allMatch(type -> type.isBinaryCompatible() && type.isSourceCompatible());
     }
 
-    /** In the reverse direction, every method added since the release is a removed one. */
+    /** In the reverse direction, every method added since the first release is a removed one. */
     @Test
     void removedMethodIsDetected() throws Exception {
         List<String> packages = List.of("dev.lockstep.raft.node");
-        assertThat(report(compare("raft-core", packages, Version.current(), Version.released())))
+        assertThat(
+                        report(
+                                compare(
+                                        "raft-core",
+                                        packages,
+                                        Version.current(),
+                                        Release.FIRST.version())))
                 .containsPattern("REMOVED METHOD: .* groupOptions\\(");
     }
 
@@ -62,11 +90,9 @@ class ExportedApiIT {
             String artifact, List<String> packages, Version from, Version to) {
         JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
         options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
-        List<String> oldClassPath = new ArrayList<>();
-        from.jars().forEach(jar -> oldClassPath.add(jar.toString()));
-        // JUnit is an optional dependency of the testkit.
-        oldClassPath.add(Version.current().jar("junit-jupiter-api").toString());
-        options.setOldClassPath(oldClassPath);
+        options.getIgnoreMissingClasses()
+                .setIgnoreMissingClassRegularExpression(List.of(ABSENT_LIBRARIES));
+        options.setOldClassPath(from.jars().stream().map(Path::toString).toList());
         options.setNewClassPath(to.jars().stream().map(Path::toString).toList());
         for (String name : packages) {
             options.getFilters().getIncludes().add(new JavadocLikePackageFilter(name, true));
@@ -106,7 +132,24 @@ class ExportedApiIT {
         return ModuleFinder.of(jar).findAll().iterator().next().descriptor();
     }
 
+    /** Returns the top-level modules of a source tree that deploy a jar. */
+    private static List<String> published(Path root) throws IOException {
+        List<String> modules = new ArrayList<>();
+        for (String name :
+                Names.in(Files.readString(root.resolve("pom.xml")), "<module>([\\w-]+)<")) {
+            String pom = Files.readString(root.resolve(name).resolve("pom.xml"));
+            if (!pom.contains("<maven.deploy.skip>true") && !pom.contains("<packaging>pom")) {
+                modules.add(name);
+            }
+        }
+        return modules;
+    }
+
+    /** A jar without a module descriptor exports all of its packages. */
     private static List<String> exports(ModuleDescriptor module) {
+        if (module.isAutomatic()) {
+            return List.copyOf(module.packages());
+        }
         return module.exports().stream()
                 .filter(export -> !export.isQualified())
                 .map(ModuleDescriptor.Exports::source)

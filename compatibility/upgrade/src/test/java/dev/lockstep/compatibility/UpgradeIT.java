@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Starts three KV servers of the released version under load and moves them to this version. */
+/** Starts three KV servers of the first release under load and moves them to this version. */
 class UpgradeIT {
     private static final int WRITES = 30;
 
@@ -31,7 +31,7 @@ class UpgradeIT {
 
     @BeforeEach
     void startReleasedCluster() throws Exception {
-        released = Version.released();
+        released = Release.FIRST.version();
         // With no log kept before a snapshot, a node that was down must install the snapshot.
         var plan = new ScriptedCluster.Plan("--kept-log-bytes=0", "--segment-bytes=4194304");
         cluster =

@@ -1,19 +1,19 @@
 package dev.lockstep.compatibility;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One version of Lockstep and the KV server, with their dependencies. */
 record Version(List<Path> jars) {
+    /** The main class of the {@code lockstep} command. */
+    static final String COMMAND = "dev.lockstep.raft.cli.Main";
+
     static Version current() {
         return new Version(
                 Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
@@ -22,25 +22,13 @@ record Version(List<Path> jars) {
                         .toList());
     }
 
-    /** Returns the released version, building it from git history on first use. */
-    static Version released() throws IOException, InterruptedException {
-        String commit = System.getProperty("lockstep.released");
-        Path directory = Path.of("target", commit).toAbsolutePath();
-        run(
-                List.of(
-                        "./build-release",
-                        commit,
-                        directory.toString(),
-                        Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
-                        "-Dmaven.repo.local=" + System.getProperty("maven.repo.local")));
-        try (Stream<Path> jars = Files.list(directory.resolve("lib"))) {
-            return new Version(jars.sorted().toList());
-        }
-    }
-
     Path jar(String artifact) {
         return jars.stream()
-                .filter(jar -> jar.getFileName().toString().matches(artifact + "-\\d.*\\.jar"))
+                .filter(
+                        jar ->
+                                jar.getFileName()
+                                        .toString()
+                                        .matches(artifact + "-\\d.*(?<!-tests)\\.jar"))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(artifact + " is not among " + jars));
     }
@@ -56,33 +44,27 @@ record Version(List<Path> jars) {
         return jars.stream().map(Path::toString).collect(Collectors.joining(File.pathSeparator));
     }
 
-    /** Runs this version's {@code lockstep-storage} and requires it to succeed. */
-    void storageTool(Object... arguments) throws IOException, InterruptedException {
+    /** Returns the command that runs a class of this version, or of these tests on it. */
+    List<String> command(String main, Object... arguments) {
         Stream<String> java =
                 Stream.of(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-ea",
+                        "-Xmx256m",
+                        "-XX:+UseSerialGC",
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
-                        classPath(),
-                        "dev.lockstep.raft.storage.tools.Main");
-        run(Stream.concat(java, Stream.of(arguments).map(Object::toString)).toList());
+                        classPath() + File.pathSeparator + Path.of("target", "test-classes"),
+                        main);
+        return Stream.concat(java, Stream.of(arguments).map(Object::toString)).toList();
     }
 
-    private static void run(List<String> command) throws IOException, InterruptedException {
-        Path output = Files.createTempFile(Path.of("target"), "command", ".log");
-        Process process =
-                new ProcessBuilder(command)
-                        .redirectErrorStream(true)
-                        .redirectOutput(output.toFile())
-                        .start();
-        try {
-            process.getOutputStream().close();
-            boolean succeeded = process.waitFor(10, TimeUnit.MINUTES) && process.exitValue() == 0;
-            assertThat(succeeded).as("%s printed:%n%s", command, Files.readString(output)).isTrue();
-        } finally {
-            process.descendants().forEach(ProcessHandle::destroyForcibly);
-            process.destroyForcibly();
-            Files.delete(output);
-        }
+    /** Runs a class that must succeed, and returns its output. */
+    String run(String main, Object... arguments) throws IOException, InterruptedException {
+        return Program.run(command(main, arguments));
+    }
+
+    void storageTool(Object... arguments) throws IOException, InterruptedException {
+        run("dev.lockstep.raft.storage.tools.Main", arguments);
     }
 }

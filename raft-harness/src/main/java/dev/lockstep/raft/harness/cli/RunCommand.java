@@ -138,7 +138,7 @@ final class RunCommand implements Callable<Integer> {
         }
         // Reject invalid options before the slow build of the released commit.
         configure(new KvApplication(List.of(), List.of()), nemeses);
-        boolean upgrades = upgrades(nemeses);
+        boolean upgrades = nemeses.stream().anyMatch(Nemesis::needsPreviousVersion);
         List<Path> current = currentClassPath();
         List<Path> previous = upgrades ? previousClassPath() : List.of();
         Harness.Builder harness = configure(new KvApplication(current, previous), nemeses);
@@ -146,20 +146,6 @@ final class RunCommand implements Callable<Integer> {
             harness.backend(KvImage.backend(checkout.serverModule(), current, previous));
         }
         return harness.build().run().passed() ? 0 : 1;
-    }
-
-    private boolean upgrades(List<Nemesis> nemeses) {
-        boolean requested = nemeses.stream().anyMatch(Nemesis::needsPreviousVersion);
-        if (!requested
-                || Workloads.named(workload).stream().noneMatch(w -> w.name().equals("bank"))) {
-            return requested;
-        }
-        String reason = "bank needs transactions, which the released server lacks";
-        if (!skipsUnsupported()) {
-            throw new IllegalArgumentException(reason + "; run upgrade separately");
-        }
-        print("Continuing without a previous version: " + reason);
-        return false;
     }
 
     private List<Scenario> scenarios() {

@@ -25,7 +25,6 @@ class MainTest {
         "--workload queue, unknown workload",
         "'--workload lock,set', run other workloads separately",
         "--workload watch --backend docker, use --backend process",
-        "--workload bank --nemesis upgrade, run upgrade separately",
         "--nemesis flood, unknown nemesis",
         "--nodes 2, must be 3 to 9",
         "--minutes 0, must be positive",

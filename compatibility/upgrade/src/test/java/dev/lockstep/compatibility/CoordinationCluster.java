@@ -1,0 +1,152 @@
+package dev.lockstep.compatibility;
+
+import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.cli.Main;
+import dev.lockstep.raft.harness.client.Await;
+import dev.lockstep.raft.harness.process.ReservedPort;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+
+/** Processes of {@link CoordinationHost} and {@link CoordinationClient}, each on any version. */
+final class CoordinationCluster implements AutoCloseable {
+    private record Ports(ReservedPort peer, ReservedPort client, ReservedPort admin) {}
+
+    private final Path directory;
+    private final String name;
+    private final Map<String, Ports> ports = new LinkedHashMap<>();
+    private final Map<String, Program> hosts = new LinkedHashMap<>();
+    private final List<Program> programs = new ArrayList<>();
+    private final HttpClient http = HttpClient.newHttpClient();
+
+    CoordinationCluster(Path parent, String name, String... nodes) throws IOException {
+        this.directory = Files.createDirectory(parent.resolve(name));
+        this.name = name;
+        Files.writeString(tokenFile(), "compatibility-test-token");
+        for (String node : nodes) {
+            ports.put(node, new Ports(new ReservedPort(), new ReservedPort(), new ReservedPort()));
+        }
+    }
+
+    Path data(String node) {
+        return directory.resolve(node);
+    }
+
+    /** Starts hosts, and waits until each has a leader and has caught up. */
+    void start(Version version, String... nodes) throws IOException, InterruptedException {
+        for (String node : nodes) {
+            hosts.put(node, launch(version, node, CoordinationHost.class, configure(node)));
+        }
+        for (String node : nodes) {
+            hosts.get(node).awaitReply();
+            Await.until(
+                    () -> node + " is not ready", () -> get(node, "/ready").statusCode() == 200);
+        }
+    }
+
+    void kill(String... nodes) {
+        for (String node : nodes) {
+            hosts.remove(node).close();
+        }
+    }
+
+    Program client(Version version) throws IOException {
+        return launch(version, "client", CoordinationClient.class, name, running(Ports::client));
+    }
+
+    /** Returns the options with which {@code lockstep} reaches the running hosts. */
+    List<String> endpoints() {
+        return List.of("--endpoints=" + running(Ports::admin), "--token-file=" + tokenFile());
+    }
+
+    /** Runs this version's {@code lockstep} command and requires it to succeed. */
+    void lockstep(String... arguments) {
+        List<String> words = new ArrayList<>(endpoints());
+        words.add("--timeout=60s");
+        words.addAll(List.of(arguments));
+        StringWriter text = new StringWriter();
+        PrintWriter out = new PrintWriter(text);
+        int exit = Main.run(Map.of(), out, out, words.toArray(String[]::new));
+        assertThat(exit).as("%s printed:%n%s", words, text).isZero();
+    }
+
+    /** Takes a snapshot of every group on every running host, which also compacts the log. */
+    void snapshot() {
+        hosts.keySet().forEach(node -> lockstep("snapshot", "--all-groups", "--node", node));
+    }
+
+    HttpResponse<String> get(String node, String path) throws InterruptedException {
+        URI uri = URI.create("http://" + address(ports.get(node).admin()) + path);
+        try {
+            return http.send(
+                    HttpRequest.newBuilder(uri).timeout(Await.DEFAULT_TIMEOUT).build(),
+                    HttpResponse.BodyHandlers.ofString());
+        } catch (IOException e) {
+            throw new AssertionError("GET " + uri + " failed", e);
+        }
+    }
+
+    private Path configure(String node) throws IOException {
+        String peers =
+                ports.keySet().stream()
+                        .map(each -> each + "=" + address(ports.get(each).peer()))
+                        .collect(joining(","));
+        return Files.write(
+                directory.resolve(node + ".properties"),
+                List.of(
+                        "cluster=" + name,
+                        "node=" + node,
+                        "peers=" + peers,
+                        "storage.directory=" + data(node),
+                        "storage.segment-bytes=1MiB",
+                        "kept-log-bytes=0", // a host that was down must install a snapshot
+                        "client-server.listen=" + address(ports.get(node).client()),
+                        "admin.listen=" + address(ports.get(node).admin()),
+                        "admin.token-file=" + tokenFile()));
+    }
+
+    private Program launch(Version version, String role, Class<?> main, Object... arguments)
+            throws IOException {
+        Path log = directory.resolve(programs.size() + "-" + role + ".log");
+        Program program = new Program(version.command(main.getName(), arguments), log);
+        programs.add(program);
+        return program;
+    }
+
+    private Path tokenFile() {
+        return directory.resolve("token");
+    }
+
+    private String running(Function<Ports, ReservedPort> kind) {
+        return hosts.keySet().stream()
+                .map(node -> address(kind.apply(ports.get(node))))
+                .collect(joining(","));
+    }
+
+    private static String address(ReservedPort port) {
+        return "127.0.0.1:" + port.address().getPort();
+    }
+
+    @Override
+    public void close() throws IOException {
+        programs.forEach(Program::close);
+        for (Ports each : ports.values()) {
+            each.peer().close();
+            each.client().close();
+            each.admin().close();
+        }
+    }
+}

@@ -1,0 +1,59 @@
+package dev.lockstep.compatibility;
+
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.config.HostConfig;
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Path;
+
+/** Hosts the coordination group and a counter. It may use only the latest release's API. */
+final class CoordinationHost {
+    static final String COUNTER = "counter";
+
+    private CoordinationHost() {}
+
+    /** Takes a configuration file, and runs until standard input ends. */
+    public static void main(String[] arguments) throws IOException {
+        HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
+        try (RaftHost host = config.hostBuilder().start();
+                Coordination coordination = Coordination.open(host)) {
+            var unused = host.open(COUNTER, new Counter());
+            try (ClientServer server = config.clientServer().orElseThrow().start(host)) {
+                System.out.println(Program.REPLY + coordination.group().id() + server.address());
+                System.in.transferTo(OutputStream.nullOutputStream());
+            }
+        }
+    }
+
+    private static final class Counter implements StateMachine {
+        private long count;
+
+        @Override
+        public Payload apply(Command command) {
+            return Payload.of(Long.toString(++count));
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            return Payload.of(Long.toString(count));
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            long saved = count;
+            return out -> out.writeLong(saved);
+        }
+
+        @Override
+        public void restore(DataInputStream in) throws IOException {
+            count = in.readLong();
+        }
+    }
+}

@@ -1,0 +1,43 @@
+package dev.lockstep.compatibility;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A released commit, which this module's pom.xml names. It is built on first use. */
+enum Release {
+    FIRST("lockstep.first-release"),
+    LATEST("lockstep.released");
+
+    private final String property;
+
+    Release(String property) {
+        this.property = property;
+    }
+
+    Version version() throws IOException, InterruptedException {
+        try (Stream<Path> jars = Files.list(build().resolve("lib"))) {
+            return new Version(jars.sorted().toList());
+        }
+    }
+
+    /** Returns the root of the release's source tree. */
+    Path source() throws IOException, InterruptedException {
+        return build().resolve("source");
+    }
+
+    private Path build() throws IOException, InterruptedException {
+        String commit = System.getProperty(property);
+        Path directory = Path.of("target", commit).toAbsolutePath();
+        Program.run(
+                List.of(
+                        "./build-release",
+                        commit,
+                        directory.toString(),
+                        Path.of(System.getProperty("maven.home"), "bin", "mvn").toString(),
+                        "-Dmaven.repo.local=" + System.getProperty("maven.repo.local")));
+        return directory;
+    }
+}
