@@ -15,8 +15,8 @@ public final class Fsyncs {
     private Fsyncs() {}
 
     /**
-     * Returns what an action did below {@code root}, in order and without immediate repeats, such
-     * as {@code write a/file}, {@code sync a/file} and {@code sync .} for the root itself.
+     * Returns what an action did below {@code root}, in order and without repeated writes, such as
+     * {@code write a/file}, {@code sync a/file} and {@code sync .} for the root itself.
      */
     public static List<String> during(Path root, ThrowingCallable action) throws Throwable {
         Path dump = Files.createTempFile("fsyncs", ".jfr");
@@ -42,7 +42,7 @@ public final class Fsyncs {
                 String name = root.relativize(Path.of(path)).toString().replace('\\', '/');
                 boolean isSync = event.getEventType().getName().equals("jdk.FileForce");
                 String step = (isSync ? "sync " : "write ") + (name.isEmpty() ? "." : name);
-                if (steps.isEmpty() || !steps.get(steps.size() - 1).equals(step)) {
+                if (isSync || steps.isEmpty() || !steps.get(steps.size() - 1).equals(step)) {
                     steps.add(step);
                 }
             }

@@ -40,14 +40,20 @@ abstract class RocksStateMachine<C, Q, R> extends TypedStateMachine<C, Q, R>
         RocksDB.loadLibrary();
     }
 
-    private final Options options = new Options().setCreateIfMissing(true).setAllowFAllocate(false);
+    private final Options options;
     private final ReadOptions reads = new ReadOptions();
     private final WriteOptions writes = new WriteOptions(); // write-ahead log, without fsync
     private final WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
     private final RocksDB db;
 
     RocksStateMachine(Codecs<C, Q, R> codecs, Path directory) throws IOException {
+        this(codecs, directory, new Options());
+    }
+
+    /** Takes ownership of the options. */
+    RocksStateMachine(Codecs<C, Q, R> codecs, Path directory, Options options) throws IOException {
         super(codecs);
+        this.options = options.setCreateIfMissing(true).setAllowFAllocate(false);
         try {
             db = RocksDB.open(options, Files.createDirectories(directory).toString());
         } catch (RocksDBException e) {

@@ -170,6 +170,12 @@ class DurableStateOpenerTest {
     }
 
     @Test
+    void syncReachesTheStore() throws IOException {
+        open(null).sync();
+        assertThat(store.calls).containsExactly("sync");
+    }
+
+    @Test
     void aStateOfAnotherReplicaIsRefused() {
         holds(GROUP, new UUID(3, 4), at(2, 7), 0);
         assertThat(refused(null)).isEqualTo(Fault.Code.STATE_MISMATCH);
