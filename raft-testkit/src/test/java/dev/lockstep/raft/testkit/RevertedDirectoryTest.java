@@ -17,6 +17,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.storage.StorageInspection;
 import dev.lockstep.raft.testkit.cluster.HeldPorts;
@@ -259,7 +260,9 @@ class RevertedDirectoryTest {
         Running refused = start("b");
         refused.awaitRefusal(Fault.Code.LOG_REVERTED, "boot 3 was seen");
         stop(refused);
-        StorageInspection.clearFaults(StorageInspection.writableDisk(root.resolve("b")), null);
+        Disk disk = StorageInspection.writableDisk(root.resolve("b"));
+        assertThat(StorageInspection.directoryFault(disk)).isNotNull();
+        StorageInspection.clearFaults(disk, null);
         assertThat(add(start("b"))).isEqualTo(4);
         assertThat(a.group().status().fault()).isNull();
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -129,16 +130,21 @@ final class ReplicaRequests {
     }
 
     void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
-        if (replica.core.fault() == null) {
+        Fault fault = replica.effects.reportedFault();
+        if (fault == null) {
             replica.admin.transfer(target, untilNanos, waiter);
         } else {
-            waiter.fail(Replica.halted(replica.core.fault()));
+            waiter.fail(Replica.halted(fault));
         }
     }
 
     void change(MembershipChange change, long untilNanos, Waiter<Configuration> waiter) {
         replica.admin.change(
-                replica.handle.nextId(), change, untilNanos, waiter, replica.core.fault());
+                replica.handle.nextId(),
+                change,
+                untilNanos,
+                waiter,
+                replica.effects.reportedFault());
     }
 
     /** Obtains the leader's count of the other members that have persisted the index. */

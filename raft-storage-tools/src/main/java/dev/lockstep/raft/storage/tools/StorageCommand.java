@@ -29,14 +29,14 @@ import picocli.CommandLine.TypeConversionException;
                     + "directory that is in use is refused.",
             "cut, rescue, restore and recover explain the consequences, ask for "
                     + "confirmation and write a new directory.",
-            "allow-founding also asks, and is the only command that updates a log in place."
+            "allow-founding and clear-fault also ask, and update the directory in place."
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = HelpCommand.class,
         exitCodeListHeading = "Exit codes:%n",
         exitCodeList = {
             "0:success; no damage found",
-            "1:damage found",
+            "1:damage or a recorded fault found",
             "2:invalid usage",
             "3:refused, not confirmed, or failed"
         })
@@ -340,6 +340,27 @@ final class StorageCommand {
             throws IOException {
         new AllowFoundingCommand(directory, terminal()).run(yes);
         return DONE;
+    }
+
+    @Command(
+            name = "clear-fault",
+            description = {
+                "Lets replicas that a recorded fault has halted run again with the same state.",
+                "This repairs nothing. Replace the member instead if a healthy majority exists."
+            })
+    int clearFault(
+            @Parameters(paramLabel = "DIRECTORY") Path directory,
+            @Option(
+                            names = "--group",
+                            paramLabel = "GROUP",
+                            description = "The group whose fault to clear. Default: all faults.")
+                    @Nullable GroupId group,
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
+            throws IOException {
+        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            new ClearFaultCommand(opened, terminal()).run(group, yes);
+            return DONE;
+        }
     }
 
     private void checkFloor(String command, @Nullable Long floor) {

@@ -138,5 +138,10 @@ class LostFounderTest {
         assertThat(fault.message()).contains("another group of the same name");
         assertThat(other.count(1)).isEqualTo(2);
         assertThat(other.group().status().fault()).isNull();
+
+        closeAll();
+        members.clear();
+        Member alone = start("n1", names.peers().subList(0, 1), LostFounderTest::found);
+        await().until(() -> fault.equals(alone.group().status().fault()));
     }
 }

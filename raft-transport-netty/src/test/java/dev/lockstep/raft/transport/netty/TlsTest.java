@@ -135,6 +135,22 @@ class TlsTest extends LeakChecked {
     }
 
     @Test
+    void rejectionOfABootIsNotAcceptedFromTheWrongCertificate() throws Exception {
+        TestHost n2 =
+                start("n2", authority.issue("n3").withNaming((certificate, cluster, node) -> true));
+        n2.memory = (peer, verdict) -> verdict.accept(peer.conflictWith(peer.next(7)));
+        TestHost n1 = start("n1", authority.issue("n1"));
+        await().until(
+                        () ->
+                                n2.refusals.stream()
+                                        .anyMatch(
+                                                fault -> fault.code() == Fault.Code.LOG_REVERTED));
+        long refused = n1.counters().connectionsRefused();
+        await().until(() -> n1.counters().connectionsRefused() > refused + 4);
+        assertThat(n1.refusals).extracting(Fault::code).containsOnly(Fault.Code.PEER_AUTH_FAILED);
+    }
+
+    @Test
     void aGoodCertificateIsNotEnoughWhereListedPeersOnlyAreTaken() throws Exception {
         NettyOptions listed = TestNet.FAST.with().listedPeersOnly(true).build();
         TestHost n1 = net.start(Samples.identity("n1", 1), listed, authority.issue("n1"), provider);

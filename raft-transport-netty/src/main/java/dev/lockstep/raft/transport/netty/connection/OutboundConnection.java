@@ -2,11 +2,13 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import java.security.SecureRandom;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +59,7 @@ final class OutboundConnection extends PeerConnection {
         if (frame instanceof Frame.Refusal refusal) {
             answered = true;
             settled = true;
-            refusedBy(ctx, peer, refusal.fault());
+            onRefusal(ctx, refusal.fault());
             return true;
         }
         if (!answered) {
@@ -76,6 +78,22 @@ final class OutboundConnection extends PeerConnection {
             return true;
         }
         return false;
+    }
+
+    /** A rejection of this boot halts the host, so it must come from the node that was dialled. */
+    private void onRefusal(ChannelHandlerContext ctx, Fault refusal) {
+        Fault unproven = null;
+        if (host.self.isRejectedBy(refusal)) {
+            // A refusal carries no identity, and a certificate names only the cluster and node.
+            HostIdentity dialled =
+                    new HostIdentity(host.self.cluster(), peer, new UUID(0, 0), 0, 0);
+            unproven = verifyCertificate(ctx, dialled);
+        }
+        if (unproven == null) {
+            refusedBy(ctx, peer, refusal);
+        } else {
+            refuse(ctx, peer, peer, unproven);
+        }
     }
 
     private void onHelloAck(ChannelHandlerContext ctx, Frame.HelloAck ack) {

@@ -1,0 +1,155 @@
+package dev.lockstep.raft.storage.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.storage.tools.Tool.Result;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The tools show recorded faults, and only {@code clear-fault} clears them. */
+@Timeout(180)
+@Tag("slow")
+class RecordedFaultTest {
+    private static final GroupId SUM = GroupId.of("sum");
+    private static final GroupId OTHER = GroupId.of("other");
+    private static final Fault DIVERGED = new Fault(Fault.Code.STATE_DIVERGED, "it differs.");
+    private static final Fault REVERTED = new Fault(Fault.Code.LOG_REVERTED, "it is old.");
+
+    @TempDir static Path healthy;
+    @TempDir Path root;
+    private Path data;
+
+    @BeforeAll
+    static void fill() throws Exception {
+        try (Cluster cluster = new Cluster("old", "sum", "other")) {
+            for (String node : List.of("n1", "n2", "n3")) {
+                cluster.start(node, healthy.resolve(node));
+            }
+            for (int i = 0; i < 3; i++) {
+                cluster.add("n1", 1);
+                Cluster.add(cluster.group("n1", "other"), 1);
+            }
+            cluster.sum("n1");
+        }
+    }
+
+    @BeforeEach
+    void copy() throws IOException {
+        data = Files.createDirectory(root.resolve("n1"));
+        for (String file : Tool.files(healthy.resolve("n1")).keySet()) {
+            Files.copy(healthy.resolve("n1").resolve(file), data.resolve(file));
+        }
+    }
+
+    private static LogStore open(Path directory) throws IOException {
+        return FileStorage.in(directory)
+                .withSegmentBytes(64 << 10)
+                .open(new ClusterId("old"), NodeId.of("n1"));
+    }
+
+    private void record(@Nullable GroupId group, Fault fault) throws IOException {
+        try (LogStore store = open(data)) {
+            store.recordFault(group, fault);
+        }
+    }
+
+    private static @Nullable Fault faultOf(GroupId group, Path directory) throws IOException {
+        try (LogStore store = open(directory)) {
+            return store.recordedFault(group);
+        }
+    }
+
+    @Test
+    void inspectAndVerifyShowTheFaultAndFail() throws IOException {
+        record(SUM, DIVERGED);
+        for (String command : List.of("inspect", "verify")) {
+            Result result = Tool.run(command, data);
+            assertThat(result.exit()).as(command).isEqualTo(StorageCommand.DAMAGED);
+            assertThat(result.out())
+                    .contains("FAULT: group 'sum' is halted by STATE_DIVERGED: it differs.")
+                    .doesNotContain("'other' is halted");
+        }
+    }
+
+    @Test
+    void exportAndRecoverRefuseOnlyTheHaltedGroup() throws IOException {
+        record(SUM, DIVERGED);
+        Path to = root.resolve("result");
+        for (Result refused :
+                List.of(
+                        Tool.run("export", data, "--group", "sum", "--to", to),
+                        Tool.run("recover", data, "--into", to, "--cluster", "new", "--yes"))) {
+            assertThat(refused.exit()).isEqualTo(StorageCommand.REFUSED);
+            assertThat(refused.err()).contains("STATE_DIVERGED", "clear-fault");
+        }
+        assertThat(to).doesNotExist();
+        assertThat(Tool.run("export", data, "--group", "other", "--to", to).exit()).isZero();
+    }
+
+    @Test
+    void cutAndRescueCarryFaultsOver() throws IOException {
+        record(SUM, DIVERGED);
+        record(null, REVERTED);
+        Path cut = root.resolve("cut");
+        Path rescued = root.resolve("rescued");
+        Result result =
+                Tool.run("cut", data, "--into", cut, "--group", "sum", "--after", 2, "--yes");
+        assertThat(result.exit()).as(result.toString()).isZero();
+        assertThat(Tool.run("rescue", cut, "--into", rescued, "--yes").exit()).isZero();
+        assertThat(faultOf(SUM, rescued)).isEqualTo(DIVERGED);
+        assertThat(faultOf(OTHER, rescued)).isEqualTo(REVERTED);
+    }
+
+    @Test
+    void clearingIsConfirmedAndAudited() throws IOException {
+        assertThat(Tool.run("clear-fault", data, "--yes").err()).contains("no recorded fault");
+        record(null, REVERTED);
+        Map<String, Integer> before = Tool.files(data);
+        assertThat(Tool.answering("no\n", "clear-fault", data).exit())
+                .isEqualTo(StorageCommand.REFUSED);
+        assertThat(Tool.run("clear-fault", data, "--group", "misspelt", "--yes").err())
+                .contains("contains no group");
+        assertThat(Tool.files(data)).isEqualTo(before);
+
+        Result one = Tool.answering("yes\n", "clear-fault", data, "--group", "sum");
+        assertThat(one.out()).contains("it is old", "WRITES CAN BE LOST");
+        assertThat(faultOf(SUM, data)).isNull();
+        assertThat(faultOf(OTHER, data)).isEqualTo(REVERTED);
+        assertThat(data.resolve(AuditRecord.FILE)).content().contains("'sum'", "LOG_REVERTED");
+
+        assertThat(Tool.run("clear-fault", data, "--yes").exit()).isZero();
+        assertThat(faultOf(OTHER, data)).isNull();
+        assertThat(Tool.run("verify", data).exit()).isZero();
+    }
+
+    @Test
+    void directoryOfARunningHostIsNotCleared() throws Exception {
+        record(SUM, DIVERGED);
+        try (Cluster cluster = new Cluster("old", "sum").start("n1", data)) {
+            await().atMost(Duration.ofSeconds(60))
+                    .until(() -> DIVERGED.equals(cluster.status("n1").fault()));
+            assertThatThrownBy(() -> cluster.localSum("n1")).hasMessageContaining("it differs");
+            assertThat(Tool.run("clear-fault", data, "--yes").err()).contains("is in use");
+        }
+        assertThat(faultOf(SUM, data)).isEqualTo(DIVERGED);
+    }
+}
