@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RestoredGroupTest {
     @TempDir Path root;
 
-    private static final class NoNetwork implements Transport {
+    static final class NoNetwork implements Transport {
         @Override
         public void start(HostIdentity identity, Peers peers, Receiver receiver) {}
 

@@ -40,6 +40,33 @@ class CoordinationMachineTest {
     }
 
     @Test
+    void semaphoreGrantsInOrderOfArrivalWithinItsCapacity() {
+        long token = acquirePermits(1, 2);
+        assertThat(acquirePermits(2, 2)).isEqualTo(PermitTable.QUEUED);
+        assertThat(acquirePermits(3, 1)).as("fits, but came later").isEqualTo(PermitTable.QUEUED);
+        assertThat(acquirePermits(4, 2)).isEqualTo(PermitTable.QUEUED);
+
+        apply(PermitTable.release(first, 1, 1));
+
+        assertThat(acquirePermits(2, 2)).isGreaterThan(token);
+        assertThat(acquirePermits(3, 1)).isGreaterThan(acquirePermits(2, 2));
+        assertThat(acquirePermits(4, 2)).isEqualTo(PermitTable.QUEUED);
+    }
+
+    @Test
+    void endedLeaseFreesItsLockAndAcquiresNoMore() {
+        long token = acquire(first, 1, true);
+        assertThat(acquire(second, 1, true)).isEqualTo(PermitTable.QUEUED);
+
+        apply(LeaseTable.revoke(List.of(first)));
+
+        assertThat(acquire(second, 1, true)).isGreaterThan(token);
+        assertThat(acquire(first, 2, true)).isEqualTo(PermitTable.NO_LEASE);
+        Payload missing = Wire.body(apply(LeaseTable.renew(List.of(first, second))));
+        assertThat(Wire.decode(missing, Wire::readLongs)).containsExactly(first);
+    }
+
+    @Test
     void expiryNeedsTheSameTermAndRenewal() {
         List<LeaseTable.Row> seen = List.copyOf(machine.leases().view().values());
         term = 2;
@@ -128,6 +155,11 @@ class CoordinationMachineTest {
 
     private long acquire(long lease, long sequence, boolean wait) {
         return Wire.body(apply(PermitTable.acquire(lease, sequence, LOCK, 1, wait))).asLong();
+    }
+
+    private long acquirePermits(long sequence, int count) {
+        PermitRequest request = new PermitRequest("sa", 3, count, "");
+        return Wire.body(apply(PermitTable.acquire(first, sequence, request, 1, true))).asLong();
     }
 
     private Payload apply(Payload command) {
