@@ -91,6 +91,15 @@ class DataTablesTest {
     }
 
     @Test
+    void overwrittenKeyOutlivesItsFormerLease() {
+        long lease = grant();
+        commit("m", Transaction.of(Write.put("a", "bound").withLease(lease)));
+        commit("m", Transaction.of(Write.put("a", "kept")));
+        apply(LeaseTable.revoke(List.of(lease)));
+        assertThat(get("a")).isPresent();
+    }
+
+    @Test
     void unusedNamesLeaveNoState() {
         int emptyBytes = snapshot().size();
         long lease = grant();
