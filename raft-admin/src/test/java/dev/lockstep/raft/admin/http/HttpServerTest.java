@@ -299,7 +299,10 @@ class HttpServerTest {
             assertThat(send(request("POST /download", JSON + TOKEN)).getInputStream().read())
                     .isEqualTo('H');
         }
-        assertThat(call("POST /download", JSON + TOKEN)).contains("OVERLOADED");
+        // A bounded read, because an admitted download never ends.
+        assertThat(send(request("POST /download", JSON + TOKEN)).getInputStream().readNBytes(4096))
+                .asString(UTF_8)
+                .contains("OVERLOADED");
         assertThat(call("GET /live", "")).contains("200 OK");
         server.close();
         closedStreams.acquire(4);
