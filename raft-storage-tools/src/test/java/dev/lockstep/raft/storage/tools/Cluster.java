@@ -47,7 +47,7 @@ final class Cluster implements AutoCloseable {
     }
 
     /** Adds what is proposed, and answers with the command's position, as a fencing token. */
-    private static final class Sum implements StateMachine {
+    static final class Sum implements StateMachine {
         private long sum;
 
         @Override

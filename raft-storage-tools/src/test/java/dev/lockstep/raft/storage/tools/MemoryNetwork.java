@@ -14,6 +14,16 @@ import org.jspecify.annotations.Nullable;
 final class MemoryNetwork {
     private final Map<NodeId, Transport.Receiver> hosts = new ConcurrentHashMap<>();
 
+    /** Connects the running hosts of both networks. */
+    void connectTo(MemoryNetwork other) {
+        Map<NodeId, Transport.Receiver> left = Map.copyOf(hosts);
+        Map<NodeId, Transport.Receiver> right = Map.copyOf(other.hosts);
+        hosts.putAll(right);
+        other.hosts.putAll(left);
+        left.values().forEach(receiver -> right.keySet().forEach(receiver::connected));
+        right.values().forEach(receiver -> left.keySet().forEach(receiver::connected));
+    }
+
     Transport transport() {
         return new Transport() {
             private @Nullable NodeId self;
