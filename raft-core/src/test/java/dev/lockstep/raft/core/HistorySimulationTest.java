@@ -218,6 +218,18 @@ class HistorySimulationTest {
     }
 
     @Test
+    void restoredVoterNamesTheVotersThatItWaitsFor() {
+        HistoryWorld world = new HistoryWorld(1, 3);
+        restore(world, 1, 1, BACKUP, 1, 2, 3);
+        restore(world, 2, 1, BACKUP, 1, 2, 3);
+        world.settle();
+        for (Host host : world.running()) {
+            assertThat(host.warning.code()).isEqualTo(Fault.Code.FOUNDING_WAITS);
+            assertThat(host.warning.message()).contains("waits for [n3]");
+        }
+    }
+
+    @Test
     void votersThatHaveNotReceivedTheDataDoNotLead() {
         eachSeed(
                 3,

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -39,6 +40,7 @@ final class HistoryWorld {
 
         private Driven driven;
         boolean hasLed;
+        Fault warning;
 
         private Host(ReplicaId id, SimDisk disk) {
             this.id = id;
@@ -79,6 +81,8 @@ final class HistoryWorld {
                     waiting.add(send);
                 } else if (effect instanceof Effect.Send send) {
                     send(send);
+                } else if (effect instanceof Effect.Warned warned) {
+                    warning = warned.fault();
                 } else if (effect instanceof Effect.Load load) {
                     List<Entry> entries =
                             disk.durableEntries().stream()

@@ -86,6 +86,7 @@ public final class MembershipNotifier {
         nonMemberWarning = null;
         if (named != null
                 && !named.equals(env.self())
+                && !named.equals(Outbox.anyOn(named.node())) // provisional, after a restore
                 && !configurations.membership().contains(env.self())) {
             nonMemberWarning = resetCause == null ? amnesia(named) : resetCause;
         }

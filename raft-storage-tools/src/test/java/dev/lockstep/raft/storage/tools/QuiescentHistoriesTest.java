@@ -30,7 +30,7 @@ class QuiescentHistoriesTest {
                 .peers(node + "=h:1")
                 .storage(FileStorage.in(root.resolve(node)).withSegmentBytes(64 << 10))
                 .transport(network.transport())
-                .options(RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(1)).build())
+                .options(RaftOptions.defaults().with().sleepAfter(Duration.ofSeconds(2)).build())
                 .listener(
                         new RaftListener() {
                             @Override
@@ -52,7 +52,10 @@ class QuiescentHistoriesTest {
             await().atMost(Duration.ofSeconds(60)).until(() -> quiescent.size() == 2);
             left.connectTo(right);
             await().atMost(Duration.ofSeconds(30))
-                    .until(() -> one.status().role() == Role.HALTED && other.status().role() == Role.HALTED);
+                    .until(
+                            () ->
+                                    one.status().role() == Role.HALTED
+                                            && other.status().role() == Role.HALTED);
         }
     }
 }

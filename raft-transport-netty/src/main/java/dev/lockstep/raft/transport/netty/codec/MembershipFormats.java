@@ -66,6 +66,11 @@ final class MembershipFormats {
     private static Wire.FoundingState toWire(FoundingState message) {
         var wire = Wire.FoundingState.newBuilder().setAnswer(message.answer());
         message.initialNodes().forEach(node -> wire.addInitialNodes(node.value()));
+        List<NodeId> serving = message.serving();
+        if (serving != null) {
+            wire.setReportsServing(true);
+            serving.forEach(node -> wire.addServing(node.value()));
+        }
         Founding founding = message.founding();
         if (founding != null) {
             wire.setFounding(
@@ -82,7 +87,10 @@ final class MembershipFormats {
         return new FoundingState(
                 wire.getInitialNodesList().stream().map(NodeId::of).toList(),
                 wire.hasFounding() ? fromWire(wire.getFounding()) : null,
-                wire.getAnswer());
+                wire.getAnswer(),
+                wire.getReportsServing()
+                        ? wire.getServingList().stream().map(NodeId::of).toList()
+                        : null);
     }
 
     private static Founding fromWire(Wire.Founding wire) {

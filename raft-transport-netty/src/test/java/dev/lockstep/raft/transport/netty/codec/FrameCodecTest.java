@@ -115,6 +115,18 @@ class FrameCodecTest {
     }
 
     @Test
+    void absentEmptyAndListedServingNodesStayDistinct() throws IOException {
+        for (List<NodeId> serving :
+                Arrays.<List<NodeId>>asList(null, List.of(), List.of(NodeId.of("n1")))) {
+            Envelope sent =
+                    Samples.envelope(
+                            new Random(1), new FoundingState(List.of(), null, true, serving));
+            assertThat(codec.decodeEnvelope(Codec.body(codec.encode(sent))).message())
+                    .isEqualTo(sent.message());
+        }
+    }
+
+    @Test
     void everyTruncationOfAnAppendIsRefused() {
         byte[] body = Codec.body(codec.encode(Samples.append("n1", 1, Payload.of("payload"))));
         for (int size = 1; size < body.length; size++) {
