@@ -32,6 +32,14 @@ final class WatchedLogStore implements LogStore {
 
     private boolean appendsMeanwhile;
 
+    /**
+     * Whether a recorded fault has kept this process from recovering any replica. The checker then
+     * still holds the previous process's unsynced writes, which a sync does not bring back.
+     */
+    private boolean isHaltedAtOpen;
+
+    private boolean hasRecovered;
+
     WatchedLogStore(SafetyChecker checker, NodeId node, LogStore store) {
         this.checker = checker;
         this.node = node;
@@ -46,6 +54,8 @@ final class WatchedLogStore implements LogStore {
     @Override
     public RecoveredReplica replica(GroupId group, boolean asWitness) throws IOException {
         RecoveredReplica recovered = store.replica(group, asWitness);
+        hasRecovered = true;
+        isHaltedAtOpen = false;
         checker.breachIfAny(checker.group(group).recovered(node, recovered));
         return recovered;
     }
@@ -119,6 +129,10 @@ final class WatchedLogStore implements LogStore {
 
     @Override
     public void sync(Appending meanwhile) throws IOException {
+        if (isHaltedAtOpen) {
+            store.sync(meanwhile);
+            return;
+        }
         checker.syncingAll(node);
         store.sync(
                 () -> {
@@ -158,7 +172,9 @@ final class WatchedLogStore implements LogStore {
 
     @Override
     public @Nullable Fault recordedFault(GroupId group) {
-        return store.recordedFault(group);
+        Fault fault = store.recordedFault(group);
+        isHaltedAtOpen |= fault != null && !hasRecovered;
+        return fault;
     }
 
     @Override
