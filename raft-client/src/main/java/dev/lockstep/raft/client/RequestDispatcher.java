@@ -12,6 +12,8 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.SessionRelay;
 import dev.lockstep.raft.spi.ReadLevel;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -38,6 +40,7 @@ final class RequestDispatcher {
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
     private final Map<String, Rejection> rejections = new HashMap<>();
     private final Map<Long, CompletableFuture<?>> parked = new HashMap<>();
+    private final LongObjectMap<CompletableFuture<?>> proposals = new LongObjectHashMap<>();
     private final Set<String> described = new HashSet<>();
     private final ExpectedHistories histories = new ExpectedHistories();
     private @Nullable String lastValidGroup;
@@ -69,8 +72,9 @@ final class RequestDispatcher {
         batchGroups.clear();
     }
 
+    /** Ends a wait for events, or keeps a command that the host still holds from being sent. */
     void cancel(long id) {
-        CompletableFuture<?> waiting = parked.get(id);
+        CompletableFuture<?> waiting = parked.containsKey(id) ? parked.get(id) : proposals.get(id);
         if (waiting != null) {
             waiting.cancel(false);
         }
@@ -166,10 +170,10 @@ final class RequestDispatcher {
     private void admit(Request.ToGroup request, ServedGroup served) {
         Rejection earlier = rejections.get(request.group());
         if (earlier != null
-                && request instanceof Request.Propose proposal
+                && request instanceof Request.Proposal proposal
                 && proposal.epoch() == earlier.epoch) {
-            throw earlier.cause; // if this one succeeded, the earlier one could not be retried in
-            // order
+            // If this one succeeded, the earlier one could not be retried in order.
+            throw earlier.cause;
         }
         if (needsLeader(request)) {
             served.requireLeader();
@@ -190,7 +194,16 @@ final class RequestDispatcher {
     private void start(long id, Request.ToGroup request, ServedGroup served) {
         RaftGroup group = served.group();
         if (request instanceof Request.Propose proposal) {
-            relay(id, request, group.proposeStamped(proposal.command()), Response.Result::new);
+            relay(
+                    id,
+                    request,
+                    served.sessions()
+                            .propose(
+                                    proposal.command(),
+                                    proposal.stream(),
+                                    proposal.position(),
+                                    proposal.after()),
+                    Response.Result::new);
         } else if (request instanceof Request.Read read) {
             relay(id, request, group.readStamped(read.query(), read.level()), Response.Result::new);
         } else if (request instanceof Request.NextEvents events) {
@@ -212,7 +225,8 @@ final class RequestDispatcher {
             relay(
                     id,
                     request,
-                    served.group().proposeOnce(once.command()),
+                    sessions.proposeOnce(
+                            once.command(), once.stream(), once.position(), once.after()),
                     answer -> new Response.Result(new Stamped(0, answer)));
         } else if (request instanceof Request.KeepAlive alive) {
             quota.renewSession(group, alive.session(), timeout);
@@ -255,6 +269,9 @@ final class RequestDispatcher {
             Request.ToGroup request,
             CompletableFuture<T> result,
             Function<T, Response> mapper) {
+        if (request instanceof Request.Proposal) {
+            proposals.put(id, result);
+        }
         // An immediate rejection must be recorded before the next proposal is read.
         Executor executor = result.isDone() ? this::runOnLoop : server.loop();
         var unused =
@@ -291,6 +308,8 @@ final class RequestDispatcher {
         quota.release(request);
         if (request instanceof Request.NextEvents) {
             parked.remove(id);
+        } else if (request instanceof Request.Proposal) {
+            proposals.remove(id);
         }
         if (response instanceof Response.Failure failure) {
             fail(id, request, failure.cause());
@@ -301,7 +320,10 @@ final class RequestDispatcher {
 
     private void fail(long id, Request.ToGroup request, RaftException cause) {
         Response.Failure failure = new Response.Failure(cause);
-        if (request instanceof Request.Propose proposal && failure.isRetryable()) {
+        // An earlier client numbers no epochs for its session commands, and sends 0.
+        if (request instanceof Request.Proposal proposal
+                && proposal.epoch() != 0
+                && failure.isRetryable()) {
             if (rejections.size() >= MAX_REJECTIONS) {
                 rejections.clear(); // safe, because the client enforces the order
             }

@@ -59,6 +59,11 @@ final class Link implements AutoCloseable {
     public void close() throws IOException {
         listener.close();
         threads.shutdown();
+        disconnect();
+    }
+
+    /** Breaks the open connections, and accepts new ones. */
+    void disconnect() throws IOException {
         for (Socket socket : sockets) {
             socket.close();
         }

@@ -85,23 +85,25 @@ public final class Coordination implements AutoCloseable {
      * @throws RaftException if the group is unavailable; retrying is always safe
      */
     public Lease lease(Duration ttl) {
-        return connection.await(grant(ttl));
+        return connection.await(grant(ttl, new CompletableFuture<>()));
     }
 
     /**
      * Grants a lease like {@link #lease} without blocking. Cancelling the future revokes the lease.
      */
     public CompletableFuture<Lease> leaseAsync(Duration ttl) {
-        CompletableFuture<Lease> granted = grant(ttl);
+        CompletableFuture<Void> abandoned = new CompletableFuture<>();
+        CompletableFuture<Lease> granted = grant(ttl, abandoned);
         return connection.expose(
                 granted,
                 () -> {
+                    abandoned.complete(null);
                     CompletableFuture<Void> unused = granted.thenCompose(Lease::revokeAsync);
                 });
     }
 
-    private CompletableFuture<Lease> grant(Duration ttl) {
-        return keeper.grant(LeaseTable.checkTtl(ttl))
+    private CompletableFuture<Lease> grant(Duration ttl, CompletableFuture<?> abandoned) {
+        return keeper.grant(LeaseTable.checkTtl(ttl), abandoned)
                 .thenApply(lease -> new ClientLease(connection, keeper, lease));
     }
 

@@ -35,12 +35,12 @@ public final class DistributedLong {
 
     /** Sets the value and returns the previous one. */
     public long getAndSet(long value) {
-        return connection.await(write(CounterTable.set(name, value)));
+        return write(CounterTable.set(name, value));
     }
 
     /** Adds to the value and returns the previous one. */
     public long getAndAdd(long delta) {
-        return connection.await(write(CounterTable.add(name, delta)));
+        return write(CounterTable.add(name, delta));
     }
 
     /** Adds to the value and returns the sum. */
@@ -65,7 +65,7 @@ public final class DistributedLong {
 
     /** Sets the value if it equals {@code expected}, and returns whether it did. */
     public boolean compareAndSet(long expected, long value) {
-        return connection.await(swap(expected, value));
+        return write(CounterTable.compareAndSet(name, expected, value)) == expected;
     }
 
     /** Reads like {@link #get} without blocking. */
@@ -75,30 +75,27 @@ public final class DistributedLong {
 
     /** Writes like {@link #getAndSet} without blocking. */
     public CompletableFuture<Long> getAndSetAsync(long value) {
-        return connection.expose(write(CounterTable.set(name, value)));
+        return connection.submitAsync(CounterTable.set(name, value), Payload::asLong);
     }
 
     /** Writes like {@link #addAndGet} without blocking. */
     public CompletableFuture<Long> addAndGetAsync(long delta) {
-        return connection.expose(
-                write(CounterTable.add(name, delta)).thenApply(previous -> previous + delta));
+        return connection.submitAsync(
+                CounterTable.add(name, delta), previous -> previous.asLong() + delta);
     }
 
     /** Writes like {@link #compareAndSet} without blocking. */
     public CompletableFuture<Boolean> compareAndSetAsync(long expected, long value) {
-        return connection.expose(swap(expected, value));
-    }
-
-    private CompletableFuture<Boolean> swap(long expected, long value) {
-        return write(CounterTable.compareAndSet(name, expected, value))
-                .thenApply(previous -> previous == expected);
+        return connection.submitAsync(
+                CounterTable.compareAndSet(name, expected, value),
+                previous -> previous.asLong() == expected);
     }
 
     private CompletableFuture<Long> read() {
         return connection.read(CounterTable.get(name)).thenApply(read -> read.answer().asLong());
     }
 
-    private CompletableFuture<Long> write(Payload command) {
-        return connection.submit(command).thenApply(Payload::asLong);
+    private long write(Payload command) {
+        return connection.await(connection.submit(command, Payload::asLong));
     }
 }

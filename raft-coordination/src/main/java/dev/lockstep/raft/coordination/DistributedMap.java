@@ -87,12 +87,16 @@ public final class DistributedMap {
      * @throws NotDone with reason {@code REFUSED} if the chosen branch uses a lease that has ended
      */
     public Transaction.Result commit(Transaction transaction) {
-        return connection.await(submit(transaction));
+        return connection.await(
+                connection.submit(MapFormat.commit(name, transaction), MapFormat::result));
     }
 
-    /** Writes like {@link #commit} without blocking. */
+    /**
+     * Writes like {@link #commit} without blocking. The writes of one thread that succeed are
+     * applied in the order of its calls. Once the future is cancelled, the write is not sent again.
+     */
     public CompletableFuture<Transaction.Result> commitAsync(Transaction transaction) {
-        return connection.expose(submit(transaction));
+        return connection.submitAsync(MapFormat.commit(name, transaction), MapFormat::result);
     }
 
     /**
@@ -176,9 +180,5 @@ public final class DistributedMap {
         return connection
                 .read(MapFormat.get(name, key))
                 .thenApply(read -> MapFormat.entry(key, read.answer()));
-    }
-
-    private CompletableFuture<Transaction.Result> submit(Transaction transaction) {
-        return connection.submit(MapFormat.commit(name, transaction)).thenApply(MapFormat::result);
     }
 }

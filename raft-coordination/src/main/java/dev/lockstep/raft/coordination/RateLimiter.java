@@ -56,12 +56,12 @@ public final class RateLimiter {
     /**
      * Waits for tokens, and returns false as soon as they cannot refill within the timeout. The
      * timeout does not cut short an attempt in flight. An interrupt does, and that attempt may
-     * still consume its tokens.
+     * still consume its tokens if it has been sent.
      */
     public boolean tryAcquire(int tokens, Duration timeout) throws InterruptedException {
         long startNanos = connection.clock().nanoTime();
         while (!Thread.interrupted()) {
-            Decision decision = connection.awaitInterruptibly(submit(tokens));
+            Decision decision = attemptInterruptibly(tokens);
             if (decision.granted()) {
                 return true;
             }
@@ -86,11 +86,21 @@ public final class RateLimiter {
 
     /** Takes tokens like {@link #attempt} without blocking. */
     public CompletableFuture<Decision> attemptAsync(int tokens) {
-        return connection.expose(submit(tokens));
+        return connection.submitAsync(BucketTable.request(limit, tokens), RateLimiter::decode);
     }
 
     private CompletableFuture<Decision> submit(int tokens) {
-        return connection.submit(BucketTable.request(limit, tokens)).thenApply(RateLimiter::decode);
+        return connection.submit(BucketTable.request(limit, tokens), RateLimiter::decode);
+    }
+
+    private Decision attemptInterruptibly(int tokens) throws InterruptedException {
+        CompletableFuture<Decision> decision = submit(tokens);
+        try {
+            return connection.awaitInterruptibly(decision);
+        } catch (InterruptedException e) {
+            decision.cancel(false); // so that it is not sent later
+            throw e;
+        }
     }
 
     private static Decision decode(Payload response) {

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.runtime.request.DerivedCall;
+import dev.lockstep.raft.spi.Abandonable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -40,6 +41,7 @@ final class DecodedCalls {
     /** Like {@code thenApply}, but wraps no failure. The function throws only RaftException. */
     static <T, R> CompletableFuture<R> map(CompletableFuture<T> request, Function<T, R> decode) {
         CompletableFuture<R> response = request.newIncompleteFuture();
+        Abandonable.link(request, response);
         DerivedCall.whenComplete(
                 request,
                 response,

@@ -26,8 +26,9 @@ public interface RaftSession extends AutoCloseable {
 
     /**
      * Replicates a command, retrying across leader changes until it gets a response or {@code
-     * proposalTimeout} expires. Retries are deduplicated. Concurrent commands may be applied in any
-     * order.
+     * proposalTimeout} expires. Retries are deduplicated. The commands of one thread that succeed
+     * are applied in the order of its calls. Once the future is cancelled or otherwise completed,
+     * the command is not sent again.
      *
      * <p>Each call is a new command. If you call this method again with the same payload after
      * {@link OutcomeUnknown}, both commands may take effect. To control retries yourself, use

@@ -1,8 +1,11 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.applied.SessionChange;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
+import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.SessionChanges;
 import java.util.concurrent.CompletableFuture;
@@ -10,9 +13,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Opens, renews and closes sessions on behalf of clients in other processes. Unlike a {@link
  * RaftSession}, such a session belongs to no host: it expires unless its client renews it, which it
- * can do through any replica. Send its commands with {@link GroupClient#proposeOnce}.
+ * can do through any replica. It also relays such a client's commands in the client's order.
  *
- * <p>All methods are thread-safe, do not block, and are safe to retry.
+ * <p>All methods are thread-safe and do not block. All but {@link #propose} are safe to retry.
  */
 public final class SessionRelay {
     private final GroupHandle group;
@@ -51,6 +54,31 @@ public final class SessionRelay {
     public CompletableFuture<SessionId> keepAlive(SessionId session, long lowestUnanswered) {
         return SessionChanges.propose(
                 group, new SessionChange.KeepAlive(session, lowestUnanswered), done -> session);
+    }
+
+    /**
+     * Proposes like {@link GroupClient#proposeStamped}, at a place in the client's stream. The
+     * command fails as {@code Overloaded} if the leader has not appended the one at {@code after}
+     * in its term. The client then resends its unanswered commands in order.
+     *
+     * @param stream the client's random ID, or 0 to use this replica's order
+     * @param position rises with each of the client's commands, and is the same in each attempt
+     * @param after the position of the latest earlier session command that the client may still
+     *     resend, or 0
+     */
+    public CompletableFuture<Stamped> propose(
+            Payload command, long stream, long position, long after) {
+        return group.callbacks()
+                .failStop()
+                .call(() -> group.proposeStamped(command, stream, position, after));
+    }
+
+    /** Proposes like {@link GroupClient#proposeOnce}, at a place as for {@link #propose}. */
+    public CompletableFuture<Payload> proposeOnce(
+            SessionCommand command, long stream, long position, long after) {
+        return group.callbacks()
+                .failStop()
+                .call(() -> group.proposeOnce(command, stream, position, after));
     }
 
     /** Ends a session. Succeeds if it has already ended. */

@@ -33,6 +33,12 @@ final class Call {
     /** The connection of the attempt in flight, if any. */
     @Nullable Connection connection;
 
+    /** The application's future, unless the client made the call for itself. */
+    @Nullable CallFuture<?> future;
+
+    /** The session command that was sent before this one; see {@link ProposalOrder}. */
+    @Nullable Call predecessor;
+
     long requestId;
     int failures;
     int unknownOutcomes;
@@ -55,6 +61,16 @@ final class Call {
 
     static long weightBytes(Request request) {
         return OVERHEAD_BYTES + request.dataBytes();
+    }
+
+    /** Returns whether the application no longer waits, as after a cancellation. */
+    boolean isAbandoned() {
+        return future != null && future.isAbandoned();
+    }
+
+    /** Returns whether this is a command, in a session or not. */
+    boolean isProposal() {
+        return request instanceof Request.Proposal;
     }
 
     boolean isPlainProposal() {

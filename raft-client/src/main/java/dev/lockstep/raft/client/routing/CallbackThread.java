@@ -40,7 +40,7 @@ final class CallbackThread {
         return created;
     }
 
-    <T> CompletableFuture<T> newFuture() {
+    <T> CallFuture<T> newFuture() {
         return new GuardedFuture<>();
     }
 
@@ -99,7 +99,7 @@ final class CallbackThread {
         executor.shutdown();
     }
 
-    private final class GuardedFuture<T> extends CompletableFuture<T> {
+    private final class GuardedFuture<T> extends CallFuture<T> {
         @Override
         public <U> CompletableFuture<U> newIncompleteFuture() {
             return new GuardedFuture<>();

@@ -104,7 +104,7 @@ public final class ClientRuntime {
             Function<Response, T> mapper,
             Consumer<Response> observer,
             boolean direct) {
-        CompletableFuture<T> future = direct ? new CompletableFuture<>() : callbacks.newFuture();
+        CallFuture<T> future = direct ? new CallFuture<>() : callbacks.newFuture();
         Executor completer = direct ? Runnable::run : callbacks::submit;
         Call call =
                 new Call(
@@ -119,6 +119,7 @@ public final class ClientRuntime {
                                         completion.run();
                                     });
                         });
+        call.future = future;
         NotDone refusal = submit(call);
         if (refusal != null) {
             observer.accept(new Response.Failure(refusal));

@@ -41,7 +41,7 @@ final class GroupCalls implements Router.Listener {
 
     private final Set<Call> awaitingEvents = new LinkedHashSet<>();
 
-    /** The calls, other than plain proposals, that are ready to be sent. */
+    /** The calls, other than proposals, that are ready to be sent. */
     private final Set<Call> waiting = new LinkedHashSet<>();
 
     private long lastOrder;
@@ -76,7 +76,7 @@ final class GroupCalls implements Router.Listener {
         }
         call.order = ++lastOrder;
         (call.awaitsEvents() ? awaitingEvents : timed).add(call);
-        if (call.isPlainProposal()) {
+        if (call.isProposal()) {
             proposals.add(call);
         } else {
             waiting.add(call);
@@ -109,7 +109,9 @@ final class GroupCalls implements Router.Listener {
     }
 
     private void sendChecked(Call call, Connection target) {
-        if (call.request.dataBytes() > target.maxRequestBytes()) {
+        if (call.isAbandoned()) {
+            fail(call, abandoned());
+        } else if (call.request.dataBytes() > target.maxRequestBytes()) {
             fail(
                     call,
                     new NotDone(
@@ -119,13 +121,31 @@ final class GroupCalls implements Router.Listener {
                                     + " bytes exceeds the host's limit of "
                                     + target.maxRequestBytes()
                                     + " bytes (maxRequestBytes)"));
-        } else if (!(call.request instanceof Request.Propose proposal)) {
+        } else if (!call.isProposal()) {
             send(call, call.request, target);
         } else if (proposals.isOvertaken(call)) {
-            fail(call, Objects.requireNonNull(call.lastFailure));
+            fail(call, overtaken(Objects.requireNonNull(call.lastFailure)));
         } else {
-            send(call, new Request.Propose(group, proposals.sent(), proposal.command()), target);
+            send(call, proposals.sent(call), target);
         }
+    }
+
+    private static NotDone abandoned() {
+        return new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the call");
+    }
+
+    /**
+     * CLOSED and HALTED describe one host, and would tell the caller that this client is unusable.
+     */
+    private static RaftException overtaken(RaftException last) {
+        return last instanceof NotDone notDone
+                        && (notDone.reason() == NotDone.Reason.CLOSED
+                                || notDone.reason() == NotDone.Reason.HALTED)
+                ? new NotDone(
+                        NotDone.Reason.NO_LEADER,
+                        "a later command overtook this one, which a host had rejected: "
+                                + last.getMessage())
+                : last;
     }
 
     private void send(Call call, Request request, Connection connection) {
@@ -143,7 +163,7 @@ final class GroupCalls implements Router.Listener {
                             if (response instanceof Response.Failure failure) {
                                 attemptFailed(call, failure, connection);
                             } else {
-                                if (call.isPlainProposal()) {
+                                if (call.isProposal()) {
                                     proposals.succeeded(call);
                                 }
                                 history.received(call, response);
@@ -159,7 +179,7 @@ final class GroupCalls implements Router.Listener {
             inFlight--;
             inFlightBytes -= call.request.dataBytes();
         }
-        if (call.isPlainProposal()) {
+        if (call.isProposal()) {
             proposals.attemptEnded();
         }
     }
@@ -179,7 +199,7 @@ final class GroupCalls implements Router.Listener {
         }
         boolean retry = failure.isRetryable();
         if (cause.mayHaveTakenEffect()) {
-            call.mayHaveRun = true;
+            mayHaveRun(call);
             call.unknownOutcomes += connection.isClosed() ? 0 : 1;
             retry =
                     !call.isPlainProposal()
@@ -191,7 +211,7 @@ final class GroupCalls implements Router.Listener {
         }
         if (!retry) {
             fail(call, cause);
-        } else if (call.isPlainProposal()) {
+        } else if (call.isProposal()) {
             proposals.retry(call);
             client.ticker().speedUp();
         } else {
@@ -222,9 +242,16 @@ final class GroupCalls implements Router.Listener {
 
     private void withdraw(Call call) {
         if (call.connection != null) {
-            call.connection.withdraw(call.requestId, call.awaitsEvents());
-            call.mayHaveRun = true;
+            call.connection.withdraw(call.requestId, call.awaitsEvents() || call.isProposal());
+            mayHaveRun(call);
             attemptEnded(call);
+        }
+    }
+
+    private void mayHaveRun(Call call) {
+        call.mayHaveRun = true;
+        if (call.isProposal()) {
+            proposals.mayHaveRun(call);
         }
     }
 
@@ -285,6 +312,12 @@ final class GroupCalls implements Router.Listener {
                 .takeWhile(call -> call.startNanos - expiredNanos <= 0)
                 .toList()
                 .forEach(call -> fail(call, timeout(call)));
+        // Those in flight are among the oldest. Any other is checked before it is sent.
+        timed.stream()
+                .limit(WINDOW_REQUESTS)
+                .filter(Call::isAbandoned)
+                .toList()
+                .forEach(call -> fail(call, abandoned()));
         router.tick(elapsedMillis);
         outage.tick(
                 elapsedMillis,
@@ -378,6 +411,11 @@ final class GroupCalls implements Router.Listener {
     private void resend(Call call) {
         withdraw(call);
         call.otherReplicas = null;
-        waiting.add(call);
+        if (call.isProposal()) {
+            proposals.retry(call);
+            client.ticker().speedUp();
+        } else {
+            waiting.add(call);
+        }
     }
 }

@@ -1,23 +1,37 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.client.wire.Request;
+import java.security.SecureRandom;
 import java.util.Comparator;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps plain proposals that succeed in the order in which they were made.
+ * Keeps the proposals that succeed in the order in which they were made.
  *
  * <p>A host preserves the order within one connection. Therefore nothing is sent on another
  * connection, and nothing is sent again, until every proposal in flight has ended. A rejected
- * proposal is not retried if a later one has succeeded meanwhile.
+ * proposal is not retried if a later one may have taken effect meanwhile.
+ *
+ * <p>A session command is also resent after an unknown outcome. That is in order because each
+ * proposal names the last pending session command before it, and no leader appends it without that
+ * one.
  */
 final class ProposalOrder {
+    private static final SecureRandom STREAMS = new SecureRandom();
+
+    private final long stream = STREAMS.nextLong() | 1;
     private final TreeSet<Call> waiting =
             new TreeSet<>(Comparator.comparingLong(call -> call.order));
     private @Nullable Connection connection;
     private int inFlight;
     private long epoch;
     private long lastSucceeded;
+    private long lastUnknown;
+
+    /** The last session command that was sent in this epoch. */
+    private @Nullable Call lastInSession;
+
     private boolean retrying;
     private long resumeNanos;
 
@@ -27,9 +41,18 @@ final class ProposalOrder {
 
     void remove(Call call) {
         waiting.remove(call);
+        call.predecessor = pending(call.predecessor);
     }
 
-    /** Queues a proposal that certainly had no effect. */
+    private static @Nullable Call pending(@Nullable Call latest) {
+        Call call = latest;
+        while (call != null && call.done) {
+            call = call.predecessor;
+        }
+        return call;
+    }
+
+    /** Queues a proposal that certainly had no effect, or that its session deduplicates. */
     void retry(Call call) {
         waiting.add(call);
         if (!retrying) {
@@ -48,18 +71,29 @@ final class ProposalOrder {
             retrying = false;
             connection = target;
             epoch++;
+            lastInSession = null;
         }
         return waiting.pollFirst();
     }
 
     boolean isOvertaken(Call call) {
-        return call.order < lastSucceeded;
+        if (call.isPlainProposal()) {
+            return call.order < Math.max(lastSucceeded, lastUnknown);
+        }
+        return call.order < lastSucceeded
+                && !call.mayHaveRun; // needs a leader of an earlier version
     }
 
-    /** Counts a proposal as in flight, and returns its epoch. */
-    long sent() {
+    /** Counts a proposal as in flight, and returns the request for this attempt. */
+    Request.Proposal sent(Call call) {
         inFlight++;
-        return epoch;
+        Call predecessor = pending(lastInSession);
+        if (!call.isPlainProposal()) {
+            call.predecessor = predecessor;
+            lastInSession = call;
+        }
+        long after = predecessor == null ? 0 : predecessor.order;
+        return ((Request.Proposal) call.request).at(epoch, stream, call.order, after);
     }
 
     void attemptEnded() {
@@ -68,6 +102,14 @@ final class ProposalOrder {
 
     void succeeded(Call call) {
         lastSucceeded = Math.max(lastSucceeded, call.order);
+        call.predecessor = null; // whatever it had to follow is in the log
+        if (call.equals(lastInSession)) {
+            lastInSession = null;
+        }
+    }
+
+    void mayHaveRun(Call call) {
+        lastUnknown = Math.max(lastUnknown, call.order);
     }
 
     /** Returns the connection on which proposals are in flight, if any. */

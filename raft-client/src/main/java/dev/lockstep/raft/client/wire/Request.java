@@ -16,6 +16,28 @@ public sealed interface Request extends Body {
         String group();
     }
 
+    /**
+     * A command. The leader keeps a client's commands in order by the last three fields, which
+     * {@code SessionRelay.propose} describes. They are 0 if the client is of an earlier version.
+     */
+    sealed interface Proposal extends ToGroup {
+        /** Rises whenever the client starts again from its oldest unanswered command. */
+        long epoch();
+
+        long stream();
+
+        long position();
+
+        long after();
+
+        /** Returns the request for one attempt. */
+        Proposal at(long epoch, long stream, long position, long after);
+    }
+
+    private static long trailingLong(ByteBuf in) {
+        return in.readableBytes() >= Long.BYTES ? in.readLong() : 0;
+    }
+
     /** Decodes a request, and throws an unchecked exception if it is malformed. */
     static Request read(ByteBuf in) {
         int type = in.readByte();
@@ -24,7 +46,14 @@ public sealed interface Request extends Body {
             case Ping.TYPE -> new Ping();
             case Cancel.TYPE -> new Cancel();
             case Describe.TYPE -> new Describe(Fields.text(in), Fields.trailingUuid(in));
-            case Propose.TYPE -> new Propose(Fields.text(in), in.readLong(), Fields.payload(in));
+            case Propose.TYPE ->
+                    new Propose(
+                            Fields.text(in),
+                            in.readLong(),
+                            Fields.payload(in),
+                            trailingLong(in),
+                            trailingLong(in),
+                            trailingLong(in));
             case Read.TYPE ->
                     new Read(
                             Fields.text(in),
@@ -38,7 +67,11 @@ public sealed interface Request extends Body {
                                     Fields.session(in),
                                     in.readLong(),
                                     in.readLong(),
-                                    Fields.payload(in)));
+                                    Fields.payload(in)),
+                            trailingLong(in),
+                            trailingLong(in),
+                            trailingLong(in),
+                            trailingLong(in));
             case KeepAlive.TYPE ->
                     new KeepAlive(Fields.text(in), Fields.session(in), in.readLong());
             case CloseSession.TYPE -> new CloseSession(Fields.text(in), Fields.session(in));
@@ -105,13 +138,27 @@ public sealed interface Request extends Body {
     }
 
     /** A plain proposal. Once a host rejects one as retryable, it rejects the rest of the epoch. */
-    record Propose(String group, long epoch, Payload command) implements ToGroup {
+    record Propose(
+            String group, long epoch, Payload command, long stream, long position, long after)
+            implements Proposal {
         static final int TYPE = 5;
+
+        public Propose(String group, long epoch, Payload command) {
+            this(group, epoch, command, 0, 0, 0);
+        }
+
+        @Override
+        public Proposal at(long epoch, long stream, long position, long after) {
+            return new Propose(group, epoch, command, stream, position, after);
+        }
 
         @Override
         public void writeTo(ByteBuf out) {
             Fields.write(out.writeByte(TYPE), group);
             Fields.write(out.writeLong(epoch), command);
+            if (stream != 0) {
+                out.writeLong(stream).writeLong(position).writeLong(after);
+            }
         }
 
         @Override
@@ -168,8 +215,24 @@ public sealed interface Request extends Body {
     }
 
     /** A session command. */
-    record ProposeOnce(String group, SessionCommand command) implements ToGroup {
+    record ProposeOnce(
+            String group,
+            SessionCommand command,
+            long epoch,
+            long stream,
+            long position,
+            long after)
+            implements Proposal {
         static final int TYPE = 8;
+
+        public ProposeOnce(String group, SessionCommand command) {
+            this(group, command, 0, 0, 0, 0);
+        }
+
+        @Override
+        public Proposal at(long epoch, long stream, long position, long after) {
+            return new ProposeOnce(group, command, epoch, stream, position, after);
+        }
 
         @Override
         public void writeTo(ByteBuf out) {
@@ -177,6 +240,9 @@ public sealed interface Request extends Body {
             Fields.write(out, command.session());
             out.writeLong(command.sequence()).writeLong(command.lowestUnanswered());
             Fields.write(out, command.command());
+            if (stream != 0) {
+                out.writeLong(epoch).writeLong(stream).writeLong(position).writeLong(after);
+            }
         }
 
         @Override

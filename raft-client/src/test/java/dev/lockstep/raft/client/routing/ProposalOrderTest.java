@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.model.SessionId;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -17,7 +19,7 @@ class ProposalOrderTest {
         call.order = position;
         order.add(call);
         assertThat(order.next(one)).isSameAs(call);
-        order.sent();
+        order.sent(call);
         return call;
     }
 
@@ -38,5 +40,31 @@ class ProposalOrderTest {
         assertThat(order.isOvertaken(first)).isTrue();
         assertThat(order.next(other)).isSameAs(third);
         assertThat(order.isOvertaken(third)).isFalse();
+    }
+
+    @Test
+    void plainProposalIsNotRetriedBehindAnUnknownOutcome() {
+        Call first = send(1);
+        order.mayHaveRun(send(2));
+        assertThat(order.isOvertaken(first)).isTrue();
+    }
+
+    @Test
+    void eachProposalNamesTheLastPendingSessionCommand() {
+        Call first = inSession(1);
+        Call second = inSession(2);
+        assertThat(order.sent(first).after()).isZero();
+        assertThat(order.sent(second).after()).isEqualTo(1);
+        order.remove(second);
+        second.done = true;
+        assertThat(order.sent(inSession(3)).after()).isEqualTo(1);
+    }
+
+    private static Call inSession(long position) {
+        SessionCommand command =
+                new SessionCommand(new SessionId(1, 1), position, 1, Payload.EMPTY);
+        Call call = new Call(new Request.ProposeOnce("g", command), response -> {});
+        call.order = position;
+        return call;
     }
 }

@@ -188,7 +188,10 @@ public final class Acquisitions {
         Connection.when(
                 Retry.start(
                         connection,
-                        () -> under.channel.propose(command).thenApply(Payload::asLong),
+                        () ->
+                                under.channel
+                                        .propose(command, acquisition.granted)
+                                        .thenApply(Payload::asLong),
                         failure -> wanted.getAsBoolean()),
                 response -> onResponse(acquisition, under, response),
                 failure -> {
@@ -279,7 +282,7 @@ public final class Acquisitions {
     private void sendRelease(Acquisition acquisition, KeptLease under) {
         Payload command = PermitTable.release(under.id(), acquisition.sequence, floor());
         Connection.when(
-                Retry.start(
+                Retry.startAfterWrites(
                         connection,
                         () -> under.channel.propose(command),
                         failure -> under.isValid()),

@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -99,9 +100,34 @@ public final class Connection {
         }
     }
 
-    /** Applies a command at most once, and returns the body of its response. */
-    public CompletableFuture<Payload> submit(Payload command) {
-        return call(() -> session.submit(command));
+    /**
+     * Applies a command at most once and in the order of the calls, and decodes the body of its
+     * response. The caller must wait for the future, or cancel it to abandon the command.
+     */
+    public <T> CompletableFuture<T> submit(Payload command, Function<Payload, T> decode) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        dispatch(
+                () ->
+                        session.submit(
+                                new SessionChannel.Write<>(command, decode, result, result),
+                                false));
+        return result;
+    }
+
+    /** Applies a command like {@link #submit}, and returns a future for the application. */
+    public <T> CompletableFuture<T> submitAsync(Payload command, Function<Payload, T> decode) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        CompletableFuture<T> copy = expose(result);
+        dispatch(
+                () ->
+                        session.submit(
+                                new SessionChannel.Write<>(command, decode, result, copy), true));
+        return copy;
+    }
+
+    /** Runs a task on the loop once the earlier calls of {@link #submitAsync} have ended. */
+    void afterWrites(Runnable task) {
+        session.afterWrites(task);
     }
 
     LeaseOrigins origins() {
@@ -147,14 +173,13 @@ public final class Connection {
     /** Returns a new future that fails if the connection closes first. */
     <T> CompletableFuture<T> pending() {
         CompletableFuture<T> result = new CompletableFuture<>();
-        always(
-                result,
-                onClose(
-                        () ->
-                                result.completeExceptionally(
-                                        new OutcomeUnknown(
-                                                "the coordination client was closed during the call, which may have taken effect"))));
+        always(result, onClose(() -> result.completeExceptionally(closedDuringCall())));
         return result;
+    }
+
+    static OutcomeUnknown closedDuringCall() {
+        return new OutcomeUnknown(
+                "the coordination client was closed during the call, which may have taken effect");
     }
 
     /** Returns a test for whether a call that starts now may still be retried. */
@@ -261,7 +286,7 @@ public final class Connection {
         }
     }
 
-    private static Throwable unwrap(Throwable failure) {
+    static Throwable unwrap(Throwable failure) {
         Throwable cause = failure.getCause();
         return failure instanceof CompletionException && cause != null ? cause : failure;
     }

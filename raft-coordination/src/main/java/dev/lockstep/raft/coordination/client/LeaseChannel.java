@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.Abandonable;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -77,10 +78,28 @@ final class LeaseChannel {
 
     /** Makes one attempt at a command, and returns the body of its response. */
     CompletableFuture<Payload> propose(Payload command) {
+        return body(send(command));
+    }
+
+    /** Makes one attempt, which is not sent once the caller's future is done. */
+    CompletableFuture<Payload> propose(Payload command, CompletableFuture<?> caller) {
+        if (caller.isDone()) {
+            return CompletableFuture.failedFuture(
+                    new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the call"));
+        }
+        CompletableFuture<Payload> response = send(command);
+        Abandonable.link(response, caller);
+        return body(response);
+    }
+
+    private CompletableFuture<Payload> send(Payload command) {
+        return session == null ? pinned.propose(command) : session.propose(command);
+    }
+
+    private CompletableFuture<Payload> body(CompletableFuture<Payload> response) {
         CompletableFuture<Payload> body = new CompletableFuture<>();
         Connection.when(
-                (session == null ? pinned.propose(command) : session.propose(command))
-                        .thenApply(Wire::body),
+                response.thenApply(Wire::body),
                 body::complete,
                 failure -> {
                     if (endsChannel(failure)) {

@@ -37,22 +37,27 @@ public final class LeaseKeeper {
 
     /** Grants a lease. A retry may leave an unused lease behind, which expires. Thread-safe. */
     public CompletableFuture<KeptLease> grant(Duration ttl) {
+        return grant(ttl, new CompletableFuture<>());
+    }
+
+    /** Grants a lease, but sends nothing once {@code abandoned} is done. */
+    public CompletableFuture<KeptLease> grant(Duration ttl, CompletableFuture<?> abandoned) {
         BooleanSupplier inTime = connection.retryWindow();
         return connection.call(
                 () ->
                         Retry.start(
                                         connection,
-                                        () -> request(ttl),
+                                        () -> request(ttl, abandoned),
                                         failure -> inTime.getAsBoolean())
                                 .thenApply(this::keep));
     }
 
-    private CompletableFuture<KeptLease> request(Duration ttl) {
+    private CompletableFuture<KeptLease> request(Duration ttl, CompletableFuture<?> abandoned) {
         loseEnded();
         if (channel == null || channel.isCompletedExceptionally()) {
             channel = LeaseChannel.open(connection.group());
         }
-        return channel.thenCompose(open -> request(open, ttl))
+        return channel.thenCompose(open -> request(open, ttl, abandoned))
                 .exceptionallyCompose(
                         failure ->
                                 CompletableFuture.failedFuture(
@@ -63,15 +68,16 @@ public final class LeaseKeeper {
                                                 : failure));
     }
 
-    private CompletableFuture<KeptLease> request(LeaseChannel open, Duration ttl) {
+    private CompletableFuture<KeptLease> request(
+            LeaseChannel open, Duration ttl, CompletableFuture<?> abandoned) {
         long sentNanos = clock.nanoTime();
-        return open.propose(LeaseTable.grant(ttl))
+        return open.propose(LeaseTable.grant(ttl), abandoned)
                 .thenCompose(
                         id -> {
                             if (connection.origins().isFormer(id.asLong())) {
                                 // A write that names this ID could mean either lease.
                                 return open.propose(LeaseTable.revoke(List.of(id.asLong())))
-                                        .thenCompose(revoked -> request(open, ttl));
+                                        .thenCompose(revoked -> request(open, ttl, abandoned));
                             }
                             if (clock.nanoTime() - sentNanos > ttl.toNanos() / 2) {
                                 throw new NotDone(
@@ -101,7 +107,7 @@ public final class LeaseKeeper {
                             lease.invalidate();
                             leases.remove(lease.id(), lease);
                             Payload command = LeaseTable.revoke(List.of(lease.id()));
-                            return Retry.start(
+                            return Retry.startAfterWrites(
                                     connection,
                                     () -> sendRevocation(lease, command),
                                     failure -> inTime.getAsBoolean());

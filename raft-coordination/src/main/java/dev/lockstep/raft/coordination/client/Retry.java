@@ -11,13 +11,14 @@ import java.util.function.Supplier;
  * otherwise.
  */
 final class Retry<T> {
-    private static final long MAX_DELAY_NANOS = 250_000_000;
+    static final long MIN_DELAY_NANOS = 10_000_000;
+    static final long MAX_DELAY_NANOS = 250_000_000;
 
     private final Connection connection;
     private final Supplier<CompletableFuture<T>> call;
     private final Predicate<Throwable> again;
     private final CompletableFuture<T> result;
-    private long delayNanos = 10_000_000;
+    private long delayNanos = MIN_DELAY_NANOS;
 
     private Retry(
             Connection connection,
@@ -36,6 +37,16 @@ final class Retry<T> {
             Predicate<Throwable> again) {
         Retry<T> retry = new Retry<>(connection, call, again);
         retry.attempt();
+        return retry.result;
+    }
+
+    /** Starts like {@link #start}, but behind the asynchronous writes that were made earlier. */
+    static <T> CompletableFuture<T> startAfterWrites(
+            Connection connection,
+            Supplier<CompletableFuture<T>> call,
+            Predicate<Throwable> again) {
+        Retry<T> retry = new Retry<>(connection, call, again);
+        connection.afterWrites(retry::attempt);
         return retry.result;
     }
 

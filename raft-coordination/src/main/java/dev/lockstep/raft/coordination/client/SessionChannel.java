@@ -3,71 +3,289 @@ package dev.lockstep.raft.coordination.client;
 import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.Abandonable;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends commands in a session, which it opens on first use and after an expiry. Confined to the
- * loop.
+ * Sends writes in order in a session, which it opens on first use and after an expiry. Confined to
+ * the loop.
+ *
+ * <p>The session keeps the order of the writes in flight. After a rejection nothing is sent until
+ * all of those have ended. The rejected writes are then sent again in order, except any that a
+ * later success has overtaken.
  */
 final class SessionChannel {
+    /** Well below a leader's default limits, so that a burst waits here and is not rejected. */
+    private static final long WINDOW_BYTES = 8 << 20;
+
+    /** One call. It is not sent once {@code caller} is done. */
+    static final class Write<T> {
+        private final Payload command;
+        private final Function<Payload, T> decode;
+        private final CompletableFuture<T> result;
+        private final CompletableFuture<T> caller;
+        private long order;
+        private long startNanos;
+        private @Nullable Throwable rejection;
+
+        /** Creates a write. The caller's future is the result, or a copy of it. */
+        Write(
+                Payload command,
+                Function<Payload, T> decode,
+                CompletableFuture<T> result,
+                CompletableFuture<T> caller) {
+            this.command = command;
+            this.decode = decode;
+            this.result = result;
+            this.caller = caller;
+        }
+
+        private void complete(Payload response) {
+            try {
+                result.complete(decode.apply(Wire.body(response)));
+            } catch (RuntimeException e) {
+                result.completeExceptionally(e);
+            }
+        }
+    }
+
+    private record Follower(long afterOrder, Runnable task) {}
+
     private final Connection connection;
-    private @Nullable CompletableFuture<RaftSession> session;
+    private final Queue<Write<?>> waiting =
+            new PriorityQueue<>(Comparator.comparingLong(write -> write.order));
+    private final Set<Write<?>> inFlight = new LinkedHashSet<>();
+
+    /** The unfinished writes whose callers did not wait, oldest first. */
+    private final Set<Write<?>> asynchronous = new LinkedHashSet<>();
+
+    private final Queue<Follower> followers = new ArrayDeque<>();
+    private @Nullable RaftSession session;
+    private long lastOrder;
+    private long lastSucceeded;
+    private long inFlightBytes;
+
+    /** Nothing is sent while more writes than this are in flight. */
+    private int resumeAtInFlight = Integer.MAX_VALUE;
+
+    /** Whether a backoff must follow once no write is in flight. */
+    private boolean rejected;
+
+    /** Whether a backoff or the opening of a session is under way. */
+    private boolean paused;
+
+    private long backoffNanos = Retry.MIN_DELAY_NANOS;
 
     SessionChannel(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<Payload> submit(Payload command) {
-        BooleanSupplier inTime = connection.retryWindow();
-        return Retry.start(
-                connection,
-                () -> attempt(command),
-                failure -> failure instanceof NotDone && inTime.getAsBoolean());
+    void submit(Write<?> write, boolean isAsynchronous) {
+        if (connection.isClosed()) {
+            write.result.completeExceptionally(Connection.closedError());
+            return;
+        }
+        write.order = ++lastOrder;
+        write.startNanos = connection.clock().nanoTime();
+        waiting.add(write);
+        if (isAsynchronous) {
+            asynchronous.add(write);
+        }
+        sendWaiting();
     }
 
-    private CompletableFuture<Payload> attempt(Payload command) {
-        if (session == null || session.isCompletedExceptionally()) {
-            session = connection.openSession();
+    /** Runs a task once the asynchronous writes submitted so far have ended. */
+    void afterWrites(Runnable task) {
+        followers.add(new Follower(lastOrder, task));
+        runFollowers();
+    }
+
+    private void runFollowers() {
+        while (!followers.isEmpty()
+                && (asynchronous.isEmpty()
+                        || asynchronous.iterator().next().order
+                                > followers.element().afterOrder())) {
+            followers.remove().task().run();
         }
-        CompletableFuture<RaftSession> used = session;
-        CompletableFuture<Payload> result = new CompletableFuture<>();
-        Connection.when(
-                used.thenCompose(open -> open.propose(command)).thenApply(Wire::body),
-                result::complete,
-                failure ->
-                        connection
-                                .loop()
-                                .execute(
-                                        () -> result.completeExceptionally(failed(used, failure))));
-        return result;
+    }
+
+    private void sendWaiting() {
+        if (rejected && inFlight.isEmpty()) {
+            rejected = false;
+            paused = true;
+            connection.after(backoffNanos, this::resume);
+            backoffNanos = Math.min(2 * backoffNanos, Retry.MAX_DELAY_NANOS);
+        }
+        if (inFlight.size() <= resumeAtInFlight) {
+            resumeAtInFlight = Integer.MAX_VALUE;
+        }
+        while (!waiting.isEmpty()
+                && !paused
+                && !rejected
+                && inFlight.size() <= resumeAtInFlight
+                && inFlightBytes < WINDOW_BYTES) {
+            Write<?> next = waiting.element();
+            if (next.caller.isDone()) {
+                fail(
+                        waiting.remove(),
+                        new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the write"));
+            } else if (next.rejection != null && next.order < lastSucceeded) {
+                fail(waiting.remove(), next.rejection);
+            } else if (session == null) {
+                open();
+            } else {
+                send(waiting.remove(), session);
+            }
+        }
+    }
+
+    private void resume() {
+        paused = false;
+        sendWaiting();
+    }
+
+    private void open() {
+        paused = true;
+        connection.on(
+                connection.openSession(),
+                opened -> {
+                    session = opened;
+                    if (connection.isClosed()) {
+                        closeSession();
+                    }
+                    resume();
+                },
+                failure -> {
+                    failWaiting(failure, !Retry.isTransient(failure));
+                    rejected = !waiting.isEmpty();
+                    resume();
+                });
+    }
+
+    private void send(Write<?> write, RaftSession open) {
+        CompletableFuture<Payload> response;
+        try {
+            response = open.propose(write.command);
+        } catch (RuntimeException e) {
+            response = CompletableFuture.failedFuture(e);
+        }
+        Throwable refusal =
+                response.isCompletedExceptionally()
+                        ? Connection.unwrap(response.handle((value, cause) -> cause).join())
+                        : null;
+        if (isFull(refusal) && !inFlight.isEmpty()) {
+            waiting.add(write);
+            resumeAtInFlight = inFlight.size() / 2;
+            return;
+        }
+        inFlight.add(write);
+        inFlightBytes += write.command.size();
+        if (refusal != null) {
+            resumeAtInFlight = 0; // the next write must not overtake it before it is handled
+        }
+        Abandonable.link(response, write.caller);
+        connection.on(
+                response, body -> succeeded(write, body), failure -> failed(write, open, failure));
+    }
+
+    private static boolean isFull(@Nullable Throwable failure) {
+        return failure instanceof Overloaded || hasReason(failure, NotDone.Reason.SESSION_FULL);
+    }
+
+    private static boolean hasReason(@Nullable Throwable failure, NotDone.Reason reason) {
+        return failure instanceof NotDone notDone && notDone.reason() == reason;
+    }
+
+    private boolean attemptEnded(Write<?> write) {
+        inFlightBytes -= write.command.size();
+        return inFlight.remove(write);
+    }
+
+    private void succeeded(Write<?> write, Payload response) {
+        if (attemptEnded(write)) {
+            lastSucceeded = Math.max(lastSucceeded, write.order);
+            backoffNanos = Retry.MIN_DELAY_NANOS;
+            write.complete(response);
+            ended(write);
+            sendWaiting();
+        }
     }
 
     @SuppressWarnings("ReferenceEquality") // a later session must stay open
-    private Throwable failed(CompletableFuture<RaftSession> used, Throwable failure) {
-        if (used.isCompletedExceptionally() && failure instanceof OutcomeUnknown) {
-            return new NotDone(
-                    NotDone.Reason.NO_LEADER,
-                    "the command was not sent, because no session could be opened: "
-                            + failure.getMessage());
+    private void failed(Write<?> write, RaftSession used, Throwable failure) {
+        if (!attemptEnded(write)) {
+            return;
         }
-        boolean expired =
-                failure instanceof SessionExpired
-                        || (failure instanceof NotDone notDone
-                                && notDone.reason() == NotDone.Reason.SESSION_EXPIRED);
-        if (expired && used == session) {
-            close();
+        if (used == session
+                && (failure instanceof SessionExpired
+                        || hasReason(failure, NotDone.Reason.SESSION_EXPIRED))) {
+            closeSession();
+            resumeAtInFlight = 0;
         }
-        return failure;
+        if (failure instanceof NotDone && Retry.isTransient(failure)) {
+            write.rejection = failure;
+            waiting.add(write);
+            rejected = true;
+        } else {
+            fail(write, failure);
+        }
+        if (Retry.isTransient(failure)) {
+            failWaiting(failure, false);
+        }
+        sendWaiting();
     }
 
+    /** Fails all waiting writes, or those that have waited too long for a group that is failing. */
+    private void failWaiting(Throwable failure, boolean all) {
+        long oldestNanos = connection.clock().nanoTime() - Connection.RETRY_WINDOW_NANOS;
+        while (!waiting.isEmpty() && (all || waiting.element().startNanos - oldestNanos <= 0)) {
+            fail(
+                    waiting.remove(),
+                    failure instanceof OutcomeUnknown
+                            ? new NotDone(
+                                    NotDone.Reason.NO_LEADER,
+                                    "the write was not sent, because the group is unavailable: "
+                                            + failure.getMessage())
+                            : failure);
+        }
+    }
+
+    private void fail(Write<?> write, Throwable failure) {
+        write.result.completeExceptionally(failure);
+        ended(write);
+    }
+
+    private void ended(Write<?> write) {
+        if (asynchronous.remove(write)) {
+            runFollowers();
+        }
+    }
+
+    /** Fails the pending writes and ends the session. */
     void close() {
+        failWaiting(Connection.closedError(), true);
+        List<Write<?>> sent = List.copyOf(inFlight);
+        inFlight.clear();
+        sent.forEach(write -> fail(write, Connection.closedDuringCall()));
+        closeSession();
+    }
+
+    private void closeSession() {
         if (session != null) {
-            CompletableFuture<Void> unused = session.thenAccept(RaftSession::close);
+            session.close();
             session = null;
         }
     }

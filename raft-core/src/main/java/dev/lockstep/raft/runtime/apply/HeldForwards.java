@@ -21,9 +21,25 @@ final class HeldForwards {
     private final Map<Key, Held> retryable = new HashMap<>();
     private long bytes;
 
-    record Held(ReplicaId from, ForwardProposal message, long deadlineNanos, List<Long> retryIds) {}
+    /** A proposal. Its {@code after} is the lowest that any of its attempts has named. */
+    static final class Held {
+        final ReplicaId from;
+        final ForwardProposal message;
+        final long deadlineNanos;
+        final List<Long> retryIds;
+        long after;
 
-    private record Key(ReplicaId from, EntryKind kind, Payload payload) {}
+        private Held(
+                ReplicaId from, ForwardProposal message, long deadlineNanos, List<Long> retryIds) {
+            this.from = from;
+            this.message = message;
+            this.deadlineNanos = deadlineNanos;
+            this.retryIds = retryIds;
+            this.after = message.after();
+        }
+    }
+
+    private record Key(ReplicaId from, EntryKind kind, Payload payload, long position) {}
 
     void add(ReplicaId from, ForwardProposal message, long deadlineNanos) {
         boolean inSession = message.kind() != EntryKind.COMMAND;
@@ -34,7 +50,8 @@ final class HeldForwards {
             queue.addLast(held);
             bytes += weightOf(held);
         } else {
-            first.retryIds().add(message.id());
+            first.retryIds.add(message.id());
+            first.after = Math.min(first.after, message.after());
         }
     }
 
@@ -48,24 +65,24 @@ final class HeldForwards {
 
     private Held removed(Held held) {
         bytes -= weightOf(held);
-        if (held.message().kind() != EntryKind.COMMAND) {
+        if (held.message.kind() != EntryKind.COMMAND) {
             retryable.remove(keyOf(held));
         }
         return held;
     }
 
     EntryKind firstKind() {
-        return queue.getFirst().message().kind();
+        return queue.getFirst().message.kind();
     }
 
     /** Returns the first proposal's deadline, or {@code Long.MAX_VALUE}. */
     long firstDeadlineNanos() {
-        return queue.isEmpty() ? Long.MAX_VALUE : queue.getFirst().deadlineNanos();
+        return queue.isEmpty() ? Long.MAX_VALUE : queue.getFirst().deadlineNanos;
     }
 
     /** Returns the last proposal's deadline, or {@code Long.MIN_VALUE}. */
     long lastDeadlineNanos() {
-        return queue.isEmpty() ? Long.MIN_VALUE : queue.getLast().deadlineNanos();
+        return queue.isEmpty() ? Long.MIN_VALUE : queue.getLast().deadlineNanos;
     }
 
     int size() {
@@ -77,10 +94,11 @@ final class HeldForwards {
     }
 
     private static Key keyOf(Held held) {
-        return new Key(held.from(), held.message().kind(), held.message().payload());
+        return new Key(
+                held.from, held.message.kind(), held.message.payload(), held.message.position());
     }
 
     private static long weightOf(Held held) {
-        return (long) Entry.OVERHEAD_BYTES + held.message().payload().size();
+        return (long) Entry.OVERHEAD_BYTES + held.message.payload().size();
     }
 }

@@ -9,10 +9,12 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The last proposal is rejected as soon as the queue is expected to take too long. The first is
  * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
- * proposal carries no deadline and gets this host's timeout. Confined to the core loop.
+ * proposal carries no deadline and gets this host's timeout.
+ *
+ * <p>A command that would break its sender's order is returned; see {@link AppendedStreams}.
+ * Confined to the core loop.
  */
 public final class ProposalGate {
     // Shares of the proposal timeout.
@@ -55,6 +60,11 @@ public final class ProposalGate {
     private final Consumer<Proposal> propose = this::propose;
     private final BiFunction<ReplicaId, Long, ReplyCompletion> replies;
     private final Consumer<@Nullable Overloaded> overloaded;
+
+    private final AppendedStreams streams = new AppendedStreams();
+
+    /** Whether the core has refused a local proposal during this {@link #offer}. */
+    private boolean refusedLocal;
 
     private long holdingSinceNanos = NEVER;
     private long overloadedSinceNanos = NEVER;
@@ -87,7 +97,7 @@ public final class ProposalGate {
         this.overloaded = overloaded;
     }
 
-    /** Holds or rejects a forwarded proposal, or returns false if the core should get it now. */
+    /** Appends, holds or rejects a forwarded proposal, or returns false to leave it to the core. */
     public boolean intercept(ReplicaId from, ForwardProposal message, long nowNanos) {
         // A witness has no state machine. Other senders have validated the command themselves.
         NotDone invalid = from.isWitness() ? validator.refusal(message) : null;
@@ -97,14 +107,14 @@ public final class ProposalGate {
         }
         if (!leads()) {
             release(nowNanos);
+        }
+        if (core.role() != Role.LEADER || message.term() != core.term()) {
             return false;
         }
         long deadlineNanos = nowNanos + timeoutNanos;
-        if (message.term() != core.term()
-                || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
-            return false;
-        }
-        if (forwards.bytes() >= options.maxUncommittedBytes()) {
+        if (!leads() || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
+            append(from, message, message.after(), List.of());
+        } else if (forwards.bytes() >= options.maxUncommittedBytes()) {
             replies.apply(from, message.id()).notDone(local.overloaded());
         } else {
             forwards.add(from, message, deadlineNanos);
@@ -126,6 +136,7 @@ public final class ProposalGate {
 
     /** Offers waiting proposals to the core: on a leader those that fit, and elsewhere all. */
     public void offer(long nowNanos) {
+        refusedLocal = false;
         if (!leads()) {
             local.offerAll(propose);
             return;
@@ -137,7 +148,7 @@ public final class ProposalGate {
             } else {
                 // The sender accepts a result for any attempt, so the retries need no entry.
                 HeldForwards.Held first = forwards.removeFirst();
-                step.accept(new Event.Received(first.from(), first.message()));
+                append(first.from, first.message, first.after, first.retryIds);
             }
             rejectNearDeadline(nowNanos);
         }
@@ -274,13 +285,58 @@ public final class ProposalGate {
     }
 
     private void reply(HeldForwards.Held held, Consumer<ReplyCompletion> outcome) {
-        outcome.accept(replies.apply(held.from(), held.message().id()));
-        held.retryIds().forEach(id -> outcome.accept(replies.apply(held.from(), id)));
+        outcome.accept(replies.apply(held.from, held.message.id()));
+        held.retryIds.forEach(id -> outcome.accept(replies.apply(held.from, id)));
+    }
+
+    private void append(ReplicaId from, ForwardProposal message, long after, List<Long> retryIds) {
+        long appended = appendedPosition(message.stream());
+        if (appended < after) {
+            replies.apply(from, message.id()).tooEarly(appended);
+            retryIds.forEach(id -> replies.apply(from, id).tooEarly(appended));
+        } else if (isOvertaken(message.kind(), message.position(), appended)) {
+            replies.apply(from, message.id()).notDone(Proposals.overtaken());
+        } else {
+            stepInStream(new Event.Received(from, message), message.stream(), message.position());
+        }
     }
 
     private void propose(Proposal proposal) {
-        step.accept(
-                new Event.Propose(Ticket.local(proposal.id()), proposal.kind, proposal.payload()));
+        Event event =
+                new Event.Propose(Ticket.local(proposal.id()), proposal.kind, proposal.payload());
+        if (core.role() != Role.LEADER) {
+            step.accept(event);
+            return;
+        }
+        long appended = appendedPosition(proposal.stream());
+        if (appended < proposal.after()) {
+            local.offeredTooEarly(refusedLocal, core.nowNanos());
+        } else if (isOvertaken(proposal.kind, proposal.position(), appended)) {
+            local.offeredTooLate();
+        } else if (!stepInStream(event, proposal.stream(), proposal.position())) {
+            refusedLocal = true;
+        }
+    }
+
+    private long appendedPosition(long stream) {
+        return stream == 0 ? 0 : streams.position(stream, core.term());
+    }
+
+    /** A session command is never overtaken: if it can still succeed, it is already in the log. */
+    private static boolean isOvertaken(EntryKind kind, long position, long appendedPosition) {
+        return kind == EntryKind.COMMAND && position < appendedPosition;
+    }
+
+    /** Passes a proposal to the leader's core, and returns whether that appended it. */
+    private boolean stepInStream(Event proposal, long stream, long position) {
+        long lastIndex = core.lastIndex();
+        long term = core.term();
+        step.accept(proposal);
+        boolean appended = core.lastIndex() > lastIndex;
+        if (appended && stream != 0) {
+            streams.appended(stream, position, term);
+        }
+        return appended;
     }
 
     private boolean leads() {

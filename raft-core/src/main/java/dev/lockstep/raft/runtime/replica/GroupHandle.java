@@ -180,14 +180,25 @@ public final class GroupHandle implements PendingCall.Group {
     }
 
     public CompletableFuture<Payload> propose(Payload command) {
-        return propose(command, (index, answer) -> answer);
+        return propose(command, (index, answer) -> answer, 0, 0, 0);
     }
 
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
-        return propose(command, Stamped::new);
+        return proposeStamped(command, 0, 0, 0);
     }
 
-    private <T> CompletableFuture<T> propose(Payload command, ClientFuture.Mapper<T> mapper) {
+    /** Proposes a command of a remote client's stream, or of this replica's if the stream is 0. */
+    public CompletableFuture<Stamped> proposeStamped(
+            Payload command, long stream, long position, long after) {
+        return propose(command, Stamped::new, stream, position, after);
+    }
+
+    private <T> CompletableFuture<T> propose(
+            Payload command,
+            ClientFuture.Mapper<T> mapper,
+            long stream,
+            long position,
+            long after) {
         NotDone refusal = invalid(command);
         if (refusal == null) {
             refusal = refusalOfProposal(command);
@@ -197,7 +208,9 @@ public final class GroupHandle implements PendingCall.Group {
             return CompletableFuture.failedFuture(refusal);
         }
         ClientFuture<T> future = proposalFuture(mapper);
-        start(new Proposal(nextId(), command, completionOf(future), deadlineNanos()));
+        start(
+                new Proposal(nextId(), command, completionOf(future), deadlineNanos())
+                        .relayed(stream, position, after));
         return future.future();
     }
 
@@ -225,19 +238,41 @@ public final class GroupHandle implements PendingCall.Group {
 
     /** Proposes a session command, retrying until its outcome is known or its deadline passes. */
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
+        return proposeOnce(command, 0, 0, 0);
+    }
+
+    /**
+     * Proposes a session command of a stream, like {@link #proposeStamped(Payload, long, long,
+     * long)}.
+     */
+    public CompletableFuture<Payload> proposeOnce(
+            SessionCommand command, long stream, long position, long after) {
         ClientFuture<Payload> future = proposalFuture((index, answer) -> answer);
-        proposeOnce(command, completionOf(future));
+        NotDone refusal = proposeOnce(command, completionOf(future), stream, position, after);
+        if (refusal != null) {
+            future.future().completeExceptionally(refusal);
+        }
         return future.future();
     }
 
-    void proposeOnce(SessionCommand command, Completion completion) {
-        NotDone invalid = invalid(command.command());
-        if (invalid != null) {
-            completion.notDone(invalid);
-        } else {
-            proposeInSession(
-                    EntryKind.SESSION_COMMAND, SessionCommandFormat.encode(command), completion);
+    /**
+     * Starts a session command and returns null, or returns a refusal and leaves the completion.
+     */
+    @Nullable NotDone proposeOnce(
+            SessionCommand command, Completion completion, long stream, long position, long after) {
+        NotDone refusal = invalid(command.command());
+        if (refusal == null) {
+            Payload payload = SessionCommandFormat.encode(command);
+            refusal = refusalOfProposal(payload);
+            if (refusal == null) {
+                start(
+                        inSession(EntryKind.SESSION_COMMAND, payload, completion)
+                                .relayed(stream, position, after));
+                return null;
+            }
         }
+        host.metrics().proposalRefused(group, refusal.reason());
+        return refusal;
     }
 
     /** Proposes an entry that takes effect only once, however often it is appended. */
@@ -245,15 +280,14 @@ public final class GroupHandle implements PendingCall.Group {
         NotDone refusal = refusalOfProposal(payload);
         if (refusal != null) {
             completion.notDone(refusal);
-            return;
+        } else {
+            start(inSession(kind, payload, completion));
         }
-        start(
-                new Proposal(
-                        nextId(),
-                        kind,
-                        payload,
-                        new SessionCompletion(completion, group),
-                        deadlineNanos()));
+    }
+
+    private Proposal inSession(EntryKind kind, Payload payload, Completion completion) {
+        return new Proposal(
+                nextId(), kind, payload, new SessionCompletion(completion, group), deadlineNanos());
     }
 
     /** Proposes a session expiry, bypassing admission limits. Called on the leader's core loop. */

@@ -106,7 +106,8 @@ final class ReplicaEffects implements Effect.Runner {
     public void forward(Effect.Forward effect) {
         boolean sent =
                 !replica.proposals.wouldOvertake()
-                        && replica.messages.send(effect.leader(), effect.message());
+                        && replica.messages.send(
+                                effect.leader(), replica.proposals.inStream(effect.message()));
         if (!sent) {
             retryLater();
         }

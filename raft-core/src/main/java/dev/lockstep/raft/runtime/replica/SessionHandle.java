@@ -108,7 +108,14 @@ public final class SessionHandle {
             numbered = new SessionCommand(id, sequence, unanswered.first(), command);
         }
         try {
-            group.proposeOnce(numbered, new Numbered(completion, numbered.sequence()));
+            NotDone refusal =
+                    group.proposeOnce(
+                            numbered, new Numbered(completion, numbered.sequence()), 0, 0, 0);
+            if (refusal != null) {
+                // At once, so that a caller who retries can hold back its later commands.
+                ended(numbered.sequence(), false, false);
+                future.future().completeExceptionally(refusal);
+            }
         } catch (Throwable e) {
             ended(numbered.sequence(), false, false); // no completion will release it
             throw e;
@@ -149,6 +156,11 @@ public final class SessionHandle {
         Numbered(Completion next, long sequence) {
             this.next = next;
             this.sequence = sequence;
+        }
+
+        @Override
+        public boolean isAbandoned() {
+            return next.isAbandoned();
         }
 
         @Override

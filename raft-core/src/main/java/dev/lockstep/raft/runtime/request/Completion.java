@@ -20,6 +20,11 @@ public interface Completion {
     /** Reports a retry after an attempt that may have taken effect. Called before the outcome. */
     default void retried() {}
 
+    /** Returns whether the caller has stopped waiting, so that no further attempt may be made. */
+    default boolean isAbandoned() {
+        return false;
+    }
+
     /** Reports which host threads the proposal needs from now on. */
     default void routed(PendingCall.Route route) {}
 }

@@ -75,6 +75,19 @@ final class ForwardedProposals {
         return sent.proposal();
     }
 
+    /** Stops waiting for the reply to the latest attempt. Returns false if none was awaited. */
+    boolean withdraw(Proposal proposal) {
+        return awaited.remove(proposal.id) != null;
+    }
+
+    /** Brings the reply deadline of the latest attempt forward, if a reply is awaited. */
+    void awaitOnlyUntil(Proposal proposal, long untilNanos) {
+        Forwarded sent = awaited.get(proposal.id);
+        if (sent != null) {
+            await(sent, untilNanos);
+        }
+    }
+
     boolean isEmpty() {
         return awaited.isEmpty();
     }

@@ -19,6 +19,11 @@ public final class FutureCompletion implements Completion {
     }
 
     @Override
+    public boolean isAbandoned() {
+        return future.call().isAbandoned();
+    }
+
+    @Override
     public void routed(PendingCall.Route route) {
         future.call().routed(route);
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.Clock;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -10,6 +11,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A host thread waits in short slices, because the call's route can change during the wait. This
  * keeps signalling off the path of ordinary calls. Other threads wait as usual.
  */
-final class GuardedFuture<T> extends CompletableFuture<T> {
+final class GuardedFuture<T> extends CompletableFuture<T> implements Abandonable {
     private static final long RECHECK_NANOS = 2_000_000;
 
     private static final VarHandle SOURCE =
@@ -60,6 +62,14 @@ final class GuardedFuture<T> extends CompletableFuture<T> {
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
         return new GuardedFuture<>(source);
+    }
+
+    @Override
+    public void abandonWith(Future<?> wrapper) {
+        PendingCall<?> call = call();
+        if (call != null) {
+            call.abandonWith(wrapper);
+        }
     }
 
     @Override

@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.monitor.GroupView;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -90,6 +91,9 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
     /** Completes the future. Set once the call needs no host thread. */
     private volatile @Nullable Runnable delivery;
 
+    /** A library's future that the client holds in place of this call's. */
+    private volatile @Nullable Future<?> wrapper;
+
     /** Creates a call to a group. */
     public PendingCall(Group group, Route route) {
         this(group.callbacks(), group.coreLoop(), group, route, false);
@@ -159,6 +163,16 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
 
     public CompletableFuture<T> future() {
         return future;
+    }
+
+    void abandonWith(Future<?> outer) {
+        wrapper = outer;
+    }
+
+    /** Returns whether the client no longer waits, as after a cancellation or its own timeout. */
+    boolean isAbandoned() {
+        Future<?> outer = wrapper;
+        return future.isDone() || (outer != null && outer.isDone());
     }
 
     public void routed(Route next) {

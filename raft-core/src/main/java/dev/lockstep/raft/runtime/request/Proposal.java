@@ -48,6 +48,22 @@ public final class Proposal {
 
     boolean finished;
 
+    // As in ForwardProposal.
+    long stream;
+    long position;
+    long after;
+
+    /** Whether the stream is a remote client's. Only that client can close a gap in it. */
+    boolean relayed;
+
+    /** Whether it was kept from the core, and shares the rejection of an earlier proposal. */
+    boolean heldBack;
+
+    // The links of ProposalStream.
+    @Nullable Proposal predecessor;
+    @Nullable Proposal successor;
+    boolean unlinked;
+
     @Nullable Proposal older;
     @Nullable Proposal newer;
 
@@ -95,6 +111,27 @@ public final class Proposal {
 
     List<Long> earlierIds() {
         return earlierIds == null ? List.of() : earlierIds;
+    }
+
+    /** Places it in a remote client's stream. Call this before it is submitted. */
+    public Proposal relayed(long stream, long position, long after) {
+        this.relayed = stream != 0;
+        this.stream = stream;
+        this.position = position;
+        this.after = after;
+        return this;
+    }
+
+    public long stream() {
+        return stream;
+    }
+
+    public long position() {
+        return position;
+    }
+
+    public long after() {
+        return after;
     }
 
     public long id() {

@@ -16,6 +16,9 @@ import java.util.TreeMap;
  *   <li>The network reorders two forwarded proposals. The indexes in the replies reveal this, and
  *       the one that is answered second is not reported as a success.
  * </ul>
+ *
+ * <p>A leader that knows about {@linkplain ProposalStream streams} prevents the second case, and
+ * keeps resent session commands in order.
  */
 final class ProposalOrder {
     private long lastSequence;

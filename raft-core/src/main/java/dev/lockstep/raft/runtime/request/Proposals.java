@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.core.event.Effect;
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -39,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A session's proposal is instead retried until its deadline, including when the leader does not
  * reply in time. The first result completes it; the session gives every attempt the same result.
+ * The leader returns a proposal that would overtake such a retry; see {@link ProposalStream}.
  */
 public final class Proposals {
     private final Duration backoff;
@@ -63,6 +66,13 @@ public final class Proposals {
     private final ForwardedProposals forwarded;
     private final ProposalList unfinished = new ProposalList();
     private final ProposalOrder order = new ProposalOrder();
+    private final ProposalStream stream = new ProposalStream();
+
+    /** Whether a postponed proposal waits for an earlier one, so that later ones must wait too. */
+    private boolean blocked;
+
+    private Effect.Refused.Reason lastRefusal = Effect.Refused.Reason.NO_LEADER;
+    private long lastRefusalNanos;
 
     /** How long proposals are held for the next reply of a leader that is being replaced. */
     private final long holdNanos;
@@ -100,6 +110,9 @@ public final class Proposals {
         proposal.sequence = order.nextSequence();
         proposal.countedIn = pendingBytes;
         unfinished.add(proposal);
+        if (!proposal.relayed && proposal.kind != EntryKind.SESSION) {
+            stream.add(proposal);
+        }
         waiting.addLast(proposal);
     }
 
@@ -121,10 +134,78 @@ public final class Proposals {
 
     public void offerFirst(Consumer<Proposal> core) {
         Proposal proposal = waiting.removeFirst();
-        if (!proposal.finished) {
+        if (proposal.finished) {
+            return;
+        }
+        if (proposal.completion.isAbandoned()) {
+            fail(
+                    proposal,
+                    new NotDone(
+                            NotDone.Reason.CLOSED,
+                            "the caller abandoned the call before its result"));
+        } else if (blocked && !postponed.isEmpty()) {
+            postponed.addLast(proposal);
+        } else {
+            if (!proposal.relayed) {
+                Proposal predecessor = ProposalStream.predecessor(proposal);
+                proposal.after = predecessor == null ? 0 : predecessor.position;
+            }
             offered.addLast(proposal);
             core.accept(proposal);
         }
+    }
+
+    /**
+     * Takes back the proposal that is being offered, because its predecessor is not in the log.
+     *
+     * @param afterRefusal whether the core has just refused a proposal, whose effect is still to
+     *     run
+     */
+    public void offeredTooEarly(boolean afterRefusal, long nowNanos) {
+        if (afterRefusal) {
+            offered.getLast().heldBack = true;
+            return;
+        }
+        Proposal proposal = offered.removeLast();
+        if (proposal.relayed) {
+            returnToClient(proposal);
+        } else {
+            blocked = true;
+            postpone(proposal, nowNanos);
+        }
+    }
+
+    /** Fails the proposal that is being offered, because a later one is in the log. */
+    public void offeredTooLate() {
+        finish(offered.removeLast(), overtaken());
+    }
+
+    /** Adds the place in its stream to the message that forwards the next offered proposal. */
+    public ForwardProposal inStream(Message forward) {
+        ForwardProposal message = (ForwardProposal) forward;
+        Proposal next = offered.getFirst();
+        return new ForwardProposal(
+                message.term(),
+                message.id(),
+                message.kind(),
+                message.payload(),
+                next.stream,
+                next.position,
+                next.after);
+    }
+
+    public static NotDone overtaken() {
+        return new NotDone(
+                NotDone.Reason.NO_LEADER,
+                "a later command overtook this one, because leadership was changing or a message was delayed; nothing was done. It is safe to retry");
+    }
+
+    private void returnToClient(Proposal proposal) {
+        fail(
+                proposal,
+                new Overloaded(
+                        "an earlier command of this client has not reached the leader's log, and this one must not overtake it",
+                        Duration.ZERO));
     }
 
     public void rejectFirst(Overloaded cause, long nowNanos) {
@@ -159,15 +240,15 @@ public final class Proposals {
                 waiting.stream().sorted(Comparator.comparingLong(each -> each.sequence)).toList();
         waiting.clear();
         for (Proposal proposal : sorted) {
+            if (proposal.retried && proposal.kind == EntryKind.SESSION_COMMAND) {
+                latest = Math.max(latest, proposal.sequence); // an attempt may be in the log
+            }
+        }
+        for (Proposal proposal : sorted) {
             if (proposal.retryable || proposal.sequence > latest) {
                 waiting.addLast(proposal);
             } else {
-                finish(
-                        proposal,
-                        new NotDone(
-                                NotDone.Reason.NO_LEADER,
-                                "leadership was changing, and a later command overtook this one;"
-                                        + " nothing was done. It is safe to retry"));
+                finish(proposal, overtaken());
             }
         }
     }
@@ -236,6 +317,7 @@ public final class Proposals {
         if (resumeNanos() <= nowNanos) {
             postponed.forEach(this::waitAgain);
             postponed.clear();
+            blocked = false;
         }
     }
 
@@ -248,6 +330,7 @@ public final class Proposals {
         }
         proposal.completion.routed(PendingCall.Route.CORE_APPLY);
         admitted.addLast(new Admitted(at, proposal));
+        refuseHeldBack();
     }
 
     /** Tracks a proposal forwarded by another replica, which enforces the deadline. */
@@ -257,7 +340,21 @@ public final class Proposals {
     }
 
     public void refused(Effect.Refused.Reason reason, long nowNanos) {
-        Proposal proposal = offered.removeFirst();
+        lastRefusal = reason;
+        lastRefusalNanos = nowNanos;
+        refuse(offered.removeFirst(), reason, nowNanos);
+        refuseHeldBack();
+    }
+
+    private void refuseHeldBack() {
+        while (!offered.isEmpty() && offered.getFirst().heldBack) {
+            Proposal proposal = offered.removeFirst();
+            proposal.heldBack = false;
+            refuse(proposal, lastRefusal, lastRefusalNanos);
+        }
+    }
+
+    private void refuse(Proposal proposal, Effect.Refused.Reason reason, long nowNanos) {
         switch (reason) {
             case NO_LEADER -> waitAgain(proposal);
             case OVERLOADED -> rejectOrPostpone(proposal, overloaded(), nowNanos);
@@ -300,6 +397,7 @@ public final class Proposals {
     /** Records that the next offered proposal was forwarded, or requeues it if it was not sent. */
     public void forwarded(ReplicaId leader, boolean sent, long nowNanos) {
         Proposal proposal = offered.removeFirst();
+        refuseHeldBack();
         if (proposal.finished) {
             return; // completed by the reply to an earlier attempt
         }
@@ -342,9 +440,21 @@ public final class Proposals {
             case DONE -> done(proposal, reply, completionLoop);
             case NOT_LEADER -> {
                 // This attempt was sent once, and its recipient appended nothing.
-                retryAfterNotDone(proposal);
+                if (reply.index() > 0) {
+                    forwardedTooEarly(proposal, reply.index() - 1);
+                } else {
+                    retryAfterNotDone(proposal);
+                }
             }
-            case OVERLOADED -> rejectOrPostpone(proposal, overloaded(hintOf(reply)), nowNanos);
+            case OVERLOADED -> {
+                Proposal successor = proposal.successor;
+                rejectOrPostpone(proposal, overloaded(hintOf(reply)), nowNanos);
+                // The leader may be holding the successor, which need no longer follow this one. A
+                // retry says so, unless the successor's own rejection arrives first.
+                if (successor != null && proposal.finished) {
+                    forwarded.awaitOnlyUntil(successor, nowNanos + backoff.toNanos());
+                }
+            }
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
             case NOT_DONE -> {
                 NotDone cause = ReplyCompletion.causeOf(reply);
@@ -364,6 +474,26 @@ public final class Proposals {
             }
         }
         return waiting.peekLast() == proposal;
+    }
+
+    /** Resends the proposal, and before it the session commands that the leader is missing. */
+    private void forwardedTooEarly(Proposal proposal, long appendedPosition) {
+        if (proposal.relayed) {
+            proposal.exposed = proposal.retried;
+            returnToClient(proposal);
+            return;
+        }
+        // An attempt with a later ID was made after this one, and may still be on its way.
+        for (Proposal missing = ProposalStream.predecessor(proposal);
+                missing != null
+                        && missing.position > appendedPosition
+                        && missing.id - proposal.id < 0
+                        && forwarded.withdraw(missing);
+                missing = ProposalStream.predecessor(missing)) {
+            retryAfterUnknown(missing);
+        }
+        proposal.exposed = proposal.retryable; // the leader may accept a duplicate of the attempt
+        requeue(proposal);
     }
 
     private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> completionLoop) {
@@ -416,6 +546,7 @@ public final class Proposals {
                 Admitted next = admitted.removeFirst();
                 if (next.at().term() == entry.term()) {
                     found[i] = next.proposal();
+                    stream.remove(next.proposal());
                     next.proposal().completion.routed(PendingCall.Route.APPLY);
                 } else {
                     notDone(
@@ -559,11 +690,27 @@ public final class Proposals {
             refusedBytes += proposal.finished ? 0 : proposal.weightBytes();
             finish(proposal, cause);
         } else if (!proposal.finished) {
-            if (postponed.isEmpty()) {
-                resumeNanos = nowNanos + backoff.toNanos();
-            }
-            proposal.id = ids.getAsLong();
-            postponed.addLast(proposal);
+            postpone(proposal, nowNanos);
+        }
+    }
+
+    private void postpone(Proposal proposal, long nowNanos) {
+        if (postponed.isEmpty()) {
+            resumeNanos = nowNanos + backoff.toNanos();
+        }
+        proposal.id = ids.getAsLong();
+        postponed.addLast(proposal);
+    }
+
+    /** Ends a proposal between attempts. Its outcome is unknown if one of them may have run. */
+    private void fail(Proposal proposal, NotDone cause) {
+        if (proposal.exposed) {
+            finish(
+                    proposal,
+                    new OutcomeUnknown(
+                            cause.getMessage() + "; an earlier attempt may still take effect"));
+        } else {
+            finish(proposal, cause);
         }
     }
 
@@ -614,6 +761,7 @@ public final class Proposals {
             forwarded.forget(proposal);
         }
         if (unfinished.remove(proposal)) {
+            stream.remove(proposal);
             proposal.forgetPayload(); // the admitted or apply queue may keep it for long
             proposal.releaseBytes();
         }

@@ -46,6 +46,11 @@ public final class ReplyCompletion implements Completion {
                 new Reply(id, Outcome.NOT_DONE, INVALID_CODE, Payload.of(cause.getMessage())));
     }
 
+    /** Returns a command that must follow one that is not in the log; nothing was appended. */
+    public void tooEarly(long appendedPosition) {
+        sender.accept(new Reply(id, Outcome.NOT_LEADER, appendedPosition + 1, Payload.EMPTY));
+    }
+
     public void notLeader() {
         sender.accept(new Reply(id, Outcome.NOT_LEADER, 0, Payload.EMPTY));
     }

@@ -29,6 +29,11 @@ public final class SessionCompletion implements Completion {
     }
 
     @Override
+    public boolean isAbandoned() {
+        return next.isAbandoned();
+    }
+
+    @Override
     public void routed(PendingCall.Route route) {
         next.routed(route);
     }

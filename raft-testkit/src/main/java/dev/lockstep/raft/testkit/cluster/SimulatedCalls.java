@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.Subscription;
+import dev.lockstep.raft.spi.Abandonable;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -61,14 +62,20 @@ final class SimulatedCalls implements InvocationHandler {
                     && method.getName().equals("nextEvents")) {
                 return cancellable(page);
             }
-            return answer instanceof CompletableFuture<?> future
-                    ? thread.waitable(
+            if (!(answer instanceof CompletableFuture<?> future)) {
+                return answer;
+            }
+            CompletableFuture<?> result =
+                    thread.waitable(
                             node,
                             !method.getName().startsWith("read")
                                     && !(target instanceof Subscription),
                             future,
-                            this::watched)
-                    : answer;
+                            this::watched);
+            if (method.getName().startsWith("propose")) {
+                Abandonable.link(future, result);
+            }
+            return result;
         } catch (InvocationTargetException e) {
             throw e.getCause() == null ? e : e.getCause();
         } finally {

@@ -118,19 +118,28 @@ final class HandWrittenFormats {
                         WIRETYPE_VARINT,
                         WIRETYPE_FIXED64,
                         WIRETYPE_LENGTH_DELIMITED,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_FIXED64,
+                        WIRETYPE_VARINT,
                         WIRETYPE_VARINT),
                 (m, out) -> {
                     out.varint(1, m.term());
                     out.fixed64(2, m.id());
                     out.payload(3, m.payload());
                     out.varint(4, m.kind() == EntryKind.COMMAND ? 0 : m.kind().code());
+                    out.fixed64(5, m.stream());
+                    out.varint(6, m.position());
+                    out.varint(7, m.after());
                 },
                 in ->
                         new ForwardProposal(
                                 in.number(1),
                                 in.number(2),
                                 forwardedKind(in.number(4)),
-                                in.payload()));
+                                in.payload(),
+                                in.number(5),
+                                in.number(6),
+                                in.number(7)));
         formats.flat(
                 Wire.Envelope.PROPOSAL_REPLY_FIELD_NUMBER,
                 ProposalReply.class,
