@@ -73,14 +73,14 @@ class WriteSafetyTest {
         RaftSession session = group.openSession().get();
         Link link = cluster.links.get("n1");
         link.silent = true;
-        var plain = group.propose(X);
         var once = List.of(session.propose(X), session.propose(X));
+        var plain = group.propose(X);
         until(() -> applied() == 3);
         link.disconnect();
         link.silent = false;
 
         assertThat(failure(plain)).isInstanceOf(OutcomeUnknown.class);
-        assertThat(once.stream().map(call -> call.join().asLong())).containsExactly(2L, 3L);
+        assertThat(once.stream().map(call -> call.join().asLong())).containsExactly(1L, 2L);
         assertThat(applied()).isEqualTo(3);
     }
 
