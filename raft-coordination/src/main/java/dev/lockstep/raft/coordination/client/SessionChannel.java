@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Abandonable;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class SessionChannel {
     /** Well below a leader's default limits, so that a burst waits here and is not rejected. */
     private static final long WINDOW_BYTES = 8 << 20;
+
+    /** A shorter queue accepts writes however slowly it moves, as during an outage. */
+    private static final int LONG_QUEUE_WRITES = 100;
 
     /** One call. It is not sent once {@code caller} is done. */
     static final class Write<T> {
@@ -98,13 +102,29 @@ final class SessionChannel {
             write.result.completeExceptionally(Connection.closedError());
             return;
         }
-        write.order = ++lastOrder;
         write.startNanos = connection.clock().nanoTime();
+        if (waiting.size() >= LONG_QUEUE_WRITES
+                && write.startNanos - waiting.element().startNanos
+                        > Connection.RETRY_WINDOW_NANOS) {
+            write.result.completeExceptionally(backlog());
+            return;
+        }
+        write.order = ++lastOrder;
         waiting.add(write);
         if (isAsynchronous) {
             asynchronous.add(write);
         }
         sendWaiting();
+    }
+
+    /** Bounds the queue of an application that keeps writing faster than the group commits. */
+    private Overloaded backlog() {
+        return new Overloaded(
+                waiting.size()
+                        + " writes of this client are waiting to be sent, the oldest for more than "
+                        + Duration.ofNanos(Connection.RETRY_WINDOW_NANOS).toSeconds()
+                        + " s; nothing was done. Wait for earlier writes before you make more",
+                Duration.ofSeconds(1));
     }
 
     /** Runs a task once the asynchronous writes submitted so far have ended. */
