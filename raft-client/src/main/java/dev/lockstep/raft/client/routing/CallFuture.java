@@ -16,6 +16,9 @@ class CallFuture<T> extends CompletableFuture<T> implements Abandonable {
 
     boolean isAbandoned() {
         Future<?> outer = wrapper;
+        if (outer instanceof CallFuture<?> derived) {
+            return isDone() || derived.isAbandoned(); // a typed future may be wrapped in turn
+        }
         return isDone() || (outer != null && outer.isDone());
     }
 }
