@@ -64,7 +64,7 @@ public final class TypedClient<C, Q, R> {
     public CompletableFuture<TypedSession<C, R>> openSession() {
         CompletableFuture<RaftSession> opened = group.openSession();
         CompletableFuture<TypedSession<C, R>> typed =
-                DecodedCalls.map(opened, session -> new TypedSession<>(this, session));
+                DecodedCalls.mapToEnd(opened, session -> new TypedSession<>(this, session));
         var unused =
                 typed.whenComplete(
                         (session, cause) -> {
