@@ -40,6 +40,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.MembershipChange;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.StateHash;
@@ -106,11 +107,22 @@ final class SampleMessages {
                                 new RequestAttributes(ID, INDEX),
                                 new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
                                 new FoundingState(List.of(Samples.N1, Samples.N2), null, false)));
+        for (List<NodeId> serving : List.of(List.<NodeId>of(), List.of(Samples.N2))) {
+            all.add(
+                    new FoundingState(
+                            List.of(Samples.N1, Samples.N2),
+                            Samples.FOUNDING.completed(),
+                            true,
+                            serving));
+        }
         all.addAll(withFlags(true));
         all.addAll(withFlags(false));
         for (EntryKind kind : EntryKind.values()) {
             if (kind.isForClients()) {
                 all.add(new ForwardProposal(TERM, ID, kind, Samples.payload(60)));
+                all.add(
+                        new ForwardProposal(
+                                TERM, ID, kind, Samples.payload(60), -ID, INDEX + 1, INDEX));
             }
         }
         for (ProposalReply.Outcome outcome : ProposalReply.Outcome.values()) {

@@ -3,6 +3,7 @@ package dev.lockstep.raft.testkit.scenario;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.Entry;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats effects and messages for scenario files, briefly and without random values. */
 final class EffectText {
+    private static final List<String> STREAM_FIELDS = List.of("stream", "position", "after");
+
     private EffectText() {}
 
     static String of(Effect.Persist persist) {
@@ -62,7 +65,11 @@ final class EffectText {
         List<String> parts = new ArrayList<>();
         for (RecordComponent component : message.getClass().getRecordComponents()) {
             String value = value(message, component);
-            if (!value.equals(EntryKind.COMMAND.name())) { // omit the usual kind
+            boolean unusedStreamField =
+                    message instanceof ForwardProposal
+                            && STREAM_FIELDS.contains(component.getName())
+                            && value.equals("0");
+            if (!unusedStreamField && !value.equals(EntryKind.COMMAND.name())) { // the usual kind
                 parts.add(component.getName() + "=" + value);
             }
         }
