@@ -44,6 +44,11 @@ public final class Connection {
     private final EventLoop callbacks;
     private final EventLoop losses;
     private final SessionChannel session;
+
+    @SuppressWarnings("ThreadLocalUsage") // each connection has its own order
+    private final ThreadLocal<SessionChannel.Writer> writers =
+            ThreadLocal.withInitial(SessionChannel.Writer::new);
+
     private final LeaseOrigins origins = new LeaseOrigins();
     private final Set<Runnable> closers = new LinkedHashSet<>();
     private volatile boolean closed;
@@ -106,11 +111,8 @@ public final class Connection {
      */
     public <T> CompletableFuture<T> submit(Payload command, Function<Payload, T> decode) {
         CompletableFuture<T> result = new CompletableFuture<>();
-        dispatch(
-                () ->
-                        session.submit(
-                                new SessionChannel.Write<>(command, decode, result, result),
-                                false));
+        var write = new SessionChannel.Write<>(writers.get(), command, decode, result, result);
+        dispatch(() -> session.submit(write, false));
         return result;
     }
 
@@ -118,10 +120,8 @@ public final class Connection {
     public <T> CompletableFuture<T> submitAsync(Payload command, Function<Payload, T> decode) {
         CompletableFuture<T> result = new CompletableFuture<>();
         CompletableFuture<T> copy = expose(result);
-        dispatch(
-                () ->
-                        session.submit(
-                                new SessionChannel.Write<>(command, decode, result, copy), true));
+        var write = new SessionChannel.Write<>(writers.get(), command, decode, result, copy);
+        dispatch(() -> session.submit(write, true));
         return copy;
     }
 

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The session keeps the order of the writes in flight. After a rejection nothing is sent until
  * all of those have ended. The rejected writes are then sent again in order, except any that a
- * later success has overtaken.
+ * later success of the same thread has overtaken.
  */
 final class SessionChannel {
     /** Well below a leader's default limits, so that a burst waits here and is not rejected. */
@@ -35,8 +35,14 @@ final class SessionChannel {
     /** A shorter queue accepts writes however slowly it moves, as during an outage. */
     private static final int LONG_QUEUE_WRITES = 100;
 
+    /** A thread that writes. Its field is confined to the loop. */
+    static final class Writer {
+        private long lastSucceeded;
+    }
+
     /** One call. It is not sent once {@code caller} is done. */
     static final class Write<T> {
+        private final Writer writer;
         private final Payload command;
         private final Function<Payload, T> decode;
         private final CompletableFuture<T> result;
@@ -47,10 +53,12 @@ final class SessionChannel {
 
         /** Creates a write. The caller's future is the result, or a copy of it. */
         Write(
+                Writer writer,
                 Payload command,
                 Function<Payload, T> decode,
                 CompletableFuture<T> result,
                 CompletableFuture<T> caller) {
+            this.writer = writer;
             this.command = command;
             this.decode = decode;
             this.result = result;
@@ -79,7 +87,6 @@ final class SessionChannel {
     private final Queue<Follower> followers = new ArrayDeque<>();
     private @Nullable RaftSession session;
     private long lastOrder;
-    private long lastSucceeded;
     private long inFlightBytes;
 
     /** Nothing is sent while more writes than this are in flight. */
@@ -162,7 +169,7 @@ final class SessionChannel {
                 fail(
                         waiting.remove(),
                         new NotDone(NotDone.Reason.CLOSED, "the caller abandoned the write"));
-            } else if (next.rejection != null && next.order < lastSucceeded) {
+            } else if (next.rejection != null && next.order < next.writer.lastSucceeded) {
                 fail(waiting.remove(), next.rejection);
             } else if (session == null) {
                 open();
@@ -236,7 +243,7 @@ final class SessionChannel {
 
     private void succeeded(Write<?> write, Payload response) {
         if (attemptEnded(write)) {
-            lastSucceeded = Math.max(lastSucceeded, write.order);
+            write.writer.lastSucceeded = Math.max(write.writer.lastSucceeded, write.order);
             backoffNanos = Retry.MIN_DELAY_NANOS;
             write.complete(response);
             ended(write);
