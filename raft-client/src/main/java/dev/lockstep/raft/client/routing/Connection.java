@@ -193,7 +193,7 @@ final class Connection extends FrameHandler {
                             + host.cluster()
                             + ", not "
                             + settings.cluster()
-                            + ". Check the seeds");
+                            + ". Check the seeds and the cluster name, which a restore changes");
         } else if (VERSION < host.minVersion() || VERSION > host.maxVersion()) {
             refuse(
                     "it supports protocol versions "
