@@ -73,7 +73,11 @@ class OvertakenWriteTest {
     @Test
     void isResentIfTheLaterWriteIsOfAnotherThread() throws Exception {
         CompletableFuture<Payload> first = write();
-        Thread other = new Thread(this::write);
+        Thread other =
+                new Thread(
+                        () -> {
+                            var unused = write();
+                        });
         other.start();
         other.join();
         rejectFirstAndAnswerSecond();
