@@ -120,6 +120,19 @@ class HistorySimulationTest {
     }
 
     @Test
+    void soleVotersHaltAlthoughTheirFirstQueriesAreLost() {
+        eachSeed(
+                2,
+                world -> {
+                    startAll(world, 1, 1);
+                    startAll(world, 2, 2);
+                    world.runWithoutDelivery(10);
+                    world.settle();
+                    world.running().forEach(host -> assertHalted(host, "another group"));
+                });
+    }
+
+    @Test
     void leftoverHostHaltsAndTheMajorityContinues() {
         // A sole voter, a voter of the same nodes, and a voter of a larger group that is gone.
         for (int[] voters : new int[][] {{3}, {1, 2, 3}, {3, 4, 5, 6, 7}}) {
@@ -171,6 +184,21 @@ class HistorySimulationTest {
         member.receive(id(4, 2), new FoundingState(List.of(), founding(2, 4, 5, 6), true));
         assertThat(member.core.fault()).isNull();
         member.receive(id(5, 2), new FoundingState(List.of(), founding(2, 4, 5, 6), true));
+        assertThat(member.core.role()).isEqualTo(Role.HALTED);
+    }
+
+    @Test
+    void majorityDoesNotYieldToAWipedMemberOfAnEarlierVersion() {
+        Driven member =
+                new Driven(
+                        RaftOptions.defaults(),
+                        Driven.recovered(id(1, 1), founding(1, 1), null),
+                        List.of());
+        member.core.state.configurations.restartAt(0, founding(1, 1, 2, 3).initial(), true);
+        member.receive(id(3, 2), new FoundingState(List.of(), founding(2, 3), false));
+        assertThat(member.core.fault()).isNull();
+        // Once the other group has grown, it is no longer a single stray host.
+        member.receive(id(4, 2), new FoundingState(List.of(), founding(2, 3), true));
         assertThat(member.core.role()).isEqualTo(Role.HALTED);
     }
 

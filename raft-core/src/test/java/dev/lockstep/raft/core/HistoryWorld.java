@@ -152,6 +152,13 @@ final class HistoryWorld {
         }
     }
 
+    /** Loses all messages for the given number of ticks, without a connection event. */
+    void runWithoutDelivery(int ticks) {
+        partitioned = true;
+        run(ticks);
+        partitioned = false;
+    }
+
     /** Crashes and restarts random hosts while the given number of ticks pass. */
     void runWithCrashes(int ticks) {
         for (int i = 0; i < ticks; i++) {

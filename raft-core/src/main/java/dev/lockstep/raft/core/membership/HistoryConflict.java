@@ -60,7 +60,8 @@ final class HistoryConflict {
                 claimed.addAll(serving);
             } else if (haltsItself(report, held)) {
                 continue;
-            } else if (mayHaveQuorum(report.founding().initial())) {
+            } else if (mayHaveQuorum(report.founding().initial())
+                    && !isWipedMember(report, membership)) {
                 return true; // an earlier version does not yield, so this side must
             }
             theirs.add(report.from().node());
@@ -80,8 +81,19 @@ final class HistoryConflict {
      * An earlier version halts only as a sole initial voter whose node founded this history too.
      */
     private static boolean haltsItself(Report report, Founding held) {
-        return report.founding().initial().voters().equals(List.of(report.from()))
-                && held.initial().on(report.from().node()) != null;
+        return isSoleFounder(report) && held.initial().on(report.from().node()) != null;
+    }
+
+    /**
+     * Returns whether a member's node lost its directory and bootstrapped alone, which it does only
+     * if it lists no other member. Yielding to it would leave only its empty group in service.
+     */
+    private static boolean isWipedMember(Report report, Membership membership) {
+        return isSoleFounder(report) && membership.on(report.from().node()) != null;
+    }
+
+    private static boolean isSoleFounder(Report report) {
+        return report.founding().initial().voters().equals(List.of(report.from()));
     }
 
     private boolean mayHaveQuorum(Membership initial) {

@@ -183,6 +183,7 @@ public final class HistoryGuard {
     /** Tells the other history when this one gains or loses its leader, or changes its members. */
     public void review() {
         if (unanswered != null && knownLeader.replica() != null) {
+            unanswered.forEach(this::ask); // a full queue may have dropped the first query
             unanswered = null;
         }
         if (conflict != null && announced != announcement()) {
