@@ -13,7 +13,8 @@ import java.util.UUID;
  *     replica votes, acknowledges entries or campaigns
  */
 public record Founding(UUID uuid, Membership initial, boolean complete) {
-    private static final UUID UNKNOWN = new UUID(0, 0);
+    /** Not the nil UUID, which a store that numbers its incarnations may use for the first. */
+    private static final UUID UNKNOWN = new UUID(-1, -1);
 
     /**
      * Returns the record that a restore on several voters stores on each, before their incarnations
@@ -30,7 +31,12 @@ public record Founding(UUID uuid, Membership initial, boolean complete) {
 
     /** Returns whether this record was made by {@link #provisional}. */
     public boolean isProvisional() {
-        return !complete && initial.voters().get(0).incarnation().equals(UNKNOWN);
+        return !complete && isPlaceholder(initial.voters().get(0));
+    }
+
+    /** Returns whether the ID is one that a {@link #provisional} record uses for a voter. */
+    public static boolean isPlaceholder(ReplicaId voter) {
+        return voter.incarnation().equals(UNKNOWN);
     }
 
     /** Returns a copy that is marked complete. */

@@ -55,6 +55,7 @@ class BackupSetTest {
                                 manifest,
                                 "write a, sync a",
                                 manifest,
+                                "sync sets/one", // the backup's name
                                 manifest));
     }
 

@@ -7,6 +7,7 @@ import dev.lockstep.raft.core.log.CorruptEntries;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.ReplicaId;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -86,7 +87,7 @@ public final class MembershipNotifier {
         nonMemberWarning = null;
         if (named != null
                 && !named.equals(env.self())
-                && !named.equals(Outbox.anyOn(named.node())) // provisional, after a restore
+                && !Founding.isPlaceholder(named)
                 && !configurations.membership().contains(env.self())) {
             nonMemberWarning = resetCause == null ? amnesia(named) : resetCause;
         }

@@ -99,7 +99,11 @@ public final class Reconfiguration {
     public void change(long id, MembershipChange change) {
         String busy = busy();
         if (busy != null) {
-            outbox.add(new Effect.ChangeRefused(id, busy, true));
+            ReplicaId leaving = joinsWhileBeingRemoved(change);
+            outbox.add(
+                    leaving == null
+                            ? new Effect.ChangeRefused(id, busy, true)
+                            : new Effect.ChangeRefused(id, leaving + ALREADY_MEMBER, false));
             return;
         }
         completeRequest(); // the previous change may have committed since the last drain
@@ -119,6 +123,28 @@ public final class Reconfiguration {
                             plan.lacksNewcomer()
                                     || change.steps().stream().anyMatch(this::awaitsMeasurement)));
         }
+    }
+
+    /**
+     * Returns the member that asks to join while its removal is not committed, or null. A restarted
+     * member always asks, and a retry of its request would undo the removal.
+     */
+    private @Nullable ReplicaId joinsWhileBeingRemoved(MembershipChange change) {
+        if (change.steps().size() != 1
+                || change.steps().get(0).action() != MembershipChange.Action.JOIN
+                || !commits.hasCommittedIn(terms.current())) {
+            return null;
+        }
+        NodeId node = change.steps().get(0).node();
+        Membership committed = configurations.at(commits.committed()).membership();
+        Membership next = configurations.membership();
+        ReplicaId member = committed.on(node);
+        return member != null
+                        && nonMembers.on(node, committed) == null
+                        && !next.voters().contains(member)
+                        && !next.learners().contains(member)
+                ? member
+                : null;
     }
 
     /** Even an up-to-date learner must be observed by each leader before it is promoted. */

@@ -179,6 +179,45 @@ class OnlineBackupTest {
     }
 
     @Test
+    void durableStateIsRestoredOnSeveralVoters() throws IOException {
+        Path file = root.resolve("backup");
+        try (RaftHost host = host("old").start()) {
+            RaftGroup group = host.open("g", new Store(0));
+            group.propose(ONE).join();
+            try (Backup backup = group.backup().join()) {
+                backup.saveTo(file, false);
+            }
+        }
+        Map<String, Store> stores = Map.of("n1", new Store(0), "n2", new Store(0));
+        for (String node : stores.keySet()) {
+            Tool.Result result =
+                    Tool.run("restore", file, "--into", root.resolve(node), "--cluster", "new", "--node", node, "--voters", "n1,n2", "--yes");
+            assertThat(result.exit()).as(result.err()).isZero();
+        }
+        for (int boot = 0; boot < 2; boot++) {
+            MemoryNetwork network = new MemoryNetwork();
+            try (RaftHost first = voter("n1", network);
+                    RaftHost second = voter("n2", network)) {
+                RaftGroup withData = first.open("g", stores.get("n1"));
+                RaftGroup withoutData = second.open("g", stores.get("n2"));
+                withData.awaitReady().join();
+                withoutData.awaitReady().join();
+                assertThat(withoutData.propose(ONE).join().asLong()).isEqualTo(2 + boot);
+            }
+        }
+    }
+
+    private RaftHost voter(String node, MemoryNetwork network) throws IOException {
+        return RaftHost.builder()
+                .cluster("new")
+                .node(node)
+                .peers("n1=h:1", "n2=h:2")
+                .storage(FileStorage.in(root.resolve(node)).withSegmentBytes(64 << 10))
+                .transport(network.transport())
+                .start();
+    }
+
+    @Test
     void stuckReaderOutlivesItsSnapshotAndItsHost() throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Backup backup;
