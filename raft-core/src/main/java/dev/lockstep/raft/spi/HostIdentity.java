@@ -117,7 +117,9 @@ public record HostIdentity(
                                 + ". One runs on a copy of the other's directory, and each "
                                 + "lacks what the other acknowledged, so messages from the "
                                 + "later one are rejected. Stop the process that runs on the "
-                                + "copy, and delete the copy.");
+                                + "copy, and delete the copy. If only one process is running, an "
+                                + "older copy has replaced its directory: start it from the newest "
+                                + "one, or from an empty one and replace it in its groups.");
     }
 
     /**

@@ -39,6 +39,12 @@ final class ClearFaultCommand {
                         + " that it has. IF THE FAULT IS RIGHT, ACKNOWLEDGED WRITES CAN BE LOST"
                         + " AND READS CAN BE WRONG. If the other members have a healthy majority,"
                         + " cancel and replace this member instead.");
+        if (faults.stream()
+                .anyMatch(fault -> fault.contains(Fault.Code.FOUNDING_MISMATCH.name()))) {
+            terminal.print(
+                    "FOUNDING_MISMATCH is safe to clear in the history that you keep, once the"
+                            + " hosts of all other histories are stopped.");
+        }
         if (StorageInspection.directoryFault(directory.view()) != null) {
             terminal.print(
                     "Peers will accept this directory, and then reject every other copy of it.");

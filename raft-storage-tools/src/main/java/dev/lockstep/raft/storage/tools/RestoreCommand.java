@@ -133,6 +133,9 @@ final class RestoreCommand {
                         + " Every write acknowledged after the backup is lost. The old "
                         + "cluster's hosts must stay down.",
                 into, cluster, voters.describe());
+        if (voters.isAlone()) {
+            terminal.print("Restore on this node only. To restore on every node, add --voters.");
+        }
         terminal.confirm(yes);
         make(cluster, voters, groups);
         if (!voters.isAlone()) {

@@ -191,7 +191,18 @@ class OnlineBackupTest {
         Map<String, Store> stores = Map.of("n1", new Store(0), "n2", new Store(0));
         for (String node : stores.keySet()) {
             Tool.Result result =
-                    Tool.run("restore", file, "--into", root.resolve(node), "--cluster", "new", "--node", node, "--voters", "n1,n2", "--yes");
+                    Tool.run(
+                            "restore",
+                            file,
+                            "--into",
+                            root.resolve(node),
+                            "--cluster",
+                            "new",
+                            "--node",
+                            node,
+                            "--voters",
+                            "n1,n2",
+                            "--yes");
             assertThat(result.exit()).as(result.err()).isZero();
         }
         for (int boot = 0; boot < 2; boot++) {
