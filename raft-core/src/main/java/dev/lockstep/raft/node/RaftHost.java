@@ -20,6 +20,7 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerResolver;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
@@ -75,6 +76,14 @@ public final class RaftHost implements AutoCloseable {
     /** Returns this host's identity in the current boot. */
     public HostIdentity identity() {
         return runtime.identity();
+    }
+
+    /**
+     * Returns this host's memory budget. A server in front of the host charges its requests and
+     * responses to it.
+     */
+    public MemoryBudget memory() {
+        return runtime.memory();
     }
 
     /**
@@ -433,6 +442,7 @@ public final class RaftHost implements AutoCloseable {
 
         private static final Duration MIN_STALL_TIMEOUT = Duration.ofMillis(10);
         private Duration stallTimeout = Duration.ofSeconds(1);
+        private long memoryBytes = MemoryBudget.defaultLimitBytes();
 
         private Builder() {}
 
@@ -638,6 +648,21 @@ public final class RaftHost implements AutoCloseable {
         }
 
         /**
+         * Sets the {@linkplain MemoryBudget memory budget}, which bounds what the host holds for
+         * all its groups, peers and clients. The state machines' own state is not included.
+         * Default: a quarter of the maximum heap.
+         *
+         * @throws IllegalArgumentException if {@code bytes} is less than 1 MiB
+         */
+        public Builder memoryBytes(long bytes) {
+            if (bytes < MemoryBudget.MIN_LIMIT_BYTES) {
+                throw new IllegalArgumentException("memoryBytes must be at least 1 MiB: " + bytes);
+            }
+            memoryBytes = bytes;
+            return this;
+        }
+
+        /**
          * Adds a service that starts and stops with the host. It replaces an earlier extension of
          * the same class. Default: none.
          */
@@ -741,6 +766,7 @@ public final class RaftHost implements AutoCloseable {
                                         coreThreads,
                                         applyThreads,
                                         stallTimeout,
+                                        new MemoryBudget(memoryBytes),
                                         attributes,
                                         seed == null ? new SecureRandom().nextLong() : seed)));
             } catch (IOException | RuntimeException | Error e) { // Error: no thread available

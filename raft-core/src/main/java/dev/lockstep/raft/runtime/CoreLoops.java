@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.replica.Replica;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Transport;
@@ -48,6 +49,7 @@ final class CoreLoops implements HostFailureDetector.Groups {
             RaftOptions options,
             RaftListener listener,
             RaftMetrics metrics,
+            MemoryBudget budget,
             LongFunction<@Nullable GroupHandle> open,
             int count,
             long seed) {
@@ -60,13 +62,16 @@ final class CoreLoops implements HostFailureDetector.Groups {
                         clock,
                         transport,
                         metrics,
+                        budget,
                         memory,
                         loop ->
                                 new HostFailureDetector(
                                         loop, this, listener, identity, timeoutNanos, seed));
         HostFailureDetector failureDetector = first.failureDetector();
         for (int i = 1; i < count; i++) {
-            others.add(new CoreLoop(clock, transport, metrics, memory, loop -> failureDetector));
+            others.add(
+                    new CoreLoop(
+                            clock, transport, metrics, budget, memory, loop -> failureDetector));
         }
         all.add(first);
         all.addAll(others);

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.LinkDelay;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
 import java.util.function.Function;
@@ -19,6 +20,11 @@ record GuardedReceiver(Transport.Receiver delegate, FailStop failStop)
     @Override
     public PeerBoots peerBoots() {
         return delegate.peerBoots();
+    }
+
+    @Override
+    public MemoryBudget memory() {
+        return delegate.memory();
     }
 
     @Override

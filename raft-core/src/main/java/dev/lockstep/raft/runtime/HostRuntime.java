@@ -22,6 +22,7 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
@@ -71,6 +72,7 @@ public final class HostRuntime {
     private final Clock clock;
     private final RaftMetrics metrics;
     private final RaftOptions options;
+    private final MemoryBudget memory;
     private final Callbacks callbacks;
     private final CoreLoops hostLoops;
     private final EventLoop logLoop;
@@ -117,6 +119,7 @@ public final class HostRuntime {
             int coreLoops,
             int applyLoops,
             Duration stallTimeout,
+            MemoryBudget memory,
             HostAttributes attributes,
             long seed) {}
 
@@ -142,6 +145,7 @@ public final class HostRuntime {
         transport = parts.transport();
         workers = rollback;
         clock = parts.clock();
+        memory = parts.memory();
         RecentErrors errors = new RecentErrors(clock);
         metrics = GuardedMetrics.of(parts.metrics());
         List<RaftListener> listeners = new ArrayList<>(List.of(errors, parts.listener()));
@@ -170,6 +174,7 @@ public final class HostRuntime {
                         options,
                         listener,
                         metrics,
+                        memory,
                         open::get,
                         parts.coreLoops(),
                         random.nextLong());
@@ -231,6 +236,7 @@ public final class HostRuntime {
                                 attributes,
                                 store,
                                 writer.faults(),
+                                memory,
                                 listener),
                         failStop));
         rollback.started(transport::close);
@@ -299,6 +305,10 @@ public final class HostRuntime {
 
     public AttributeExchange attributes() {
         return attributes;
+    }
+
+    public MemoryBudget memory() {
+        return memory;
     }
 
     public Transport transport() {

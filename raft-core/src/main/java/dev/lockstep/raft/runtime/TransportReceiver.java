@@ -13,6 +13,7 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.Transport;
@@ -34,6 +35,7 @@ final class TransportReceiver implements Transport.Receiver {
     private final AttributeExchange attributes;
     private final LogStore store;
     private final FaultRecorder faults;
+    private final MemoryBudget memory;
     private final RaftListener listener;
 
     TransportReceiver(
@@ -42,18 +44,25 @@ final class TransportReceiver implements Transport.Receiver {
             AttributeExchange attributes,
             LogStore store,
             FaultRecorder faults,
+            MemoryBudget memory,
             RaftListener listener) {
         this.loops = loops;
         this.failureDetector = failureDetector;
         this.attributes = attributes;
         this.store = store;
         this.faults = faults;
+        this.memory = memory;
         this.listener = listener;
     }
 
     @Override
     public PeerBoots peerBoots() {
         return store.peerBoots();
+    }
+
+    @Override
+    public MemoryBudget memory() {
+        return memory;
     }
 
     @Override

@@ -86,6 +86,15 @@ public interface Transport extends AutoCloseable {
         }
 
         /**
+         * Returns the host's memory budget, to which the transport should charge its send queues
+         * and partly received messages. The transport calls this method once, while it starts. The
+         * default is a separate budget of the default size.
+         */
+        default MemoryBudget memory() {
+            return new MemoryBudget(MemoryBudget.defaultLimitBytes());
+        }
+
+        /**
          * Supplies the current delay of the link to each peer, so that the host does not mistake a
          * slow link for a failure. A transport that measures delays calls this method once, while
          * it starts.

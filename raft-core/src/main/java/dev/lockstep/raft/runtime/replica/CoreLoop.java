@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.monitor.LogRateLimiter;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Transport;
 import java.util.ArrayList;
@@ -75,6 +76,7 @@ public final class CoreLoop implements CoreScheduler {
     private final InboundLimiter inbound = new InboundLimiter();
     private volatile boolean draining;
     private volatile long probedNanos;
+    private final MemoryBudget budget;
     private final EntryCacheLimiter memory;
     private final LogRateLimiter infoLimit;
     private final LogRateLimiter warningLimit;
@@ -95,9 +97,11 @@ public final class CoreLoop implements CoreScheduler {
             Clock clock,
             Transport transport,
             RaftMetrics metrics,
+            MemoryBudget budget,
             EntryCacheLimiter.Budget memory,
             Function<CoreLoop, HostFailureDetector> failureDetector) {
         this.memory = new EntryCacheLimiter(memory, this::post);
+        this.budget = budget;
         this.clock = clock;
         this.infoLimit = new LogRateLimiter(clock::nanoTime);
         this.warningLimit = new LogRateLimiter(clock::nanoTime);
@@ -204,6 +208,11 @@ public final class CoreLoop implements CoreScheduler {
     /** Creates a logger for one of this loop's groups. */
     public GroupLogger log(GroupId group, GroupView view) {
         return new GroupLogger(failureDetector.node(), group, view, infoLimit, warningLimit);
+    }
+
+    /** Returns the host's memory budget. Thread-safe. */
+    public MemoryBudget budget() {
+        return budget;
     }
 
     EntryCacheLimiter memory() {

@@ -7,6 +7,7 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
@@ -30,6 +31,7 @@ public record RecordingTransport(List<String> done) implements Transport {
                 clock,
                 new RecordingTransport(done),
                 metrics,
+                new MemoryBudget(1L << 30),
                 new EntryCacheLimiter.Budget(Integer.MAX_VALUE, Integer.MAX_VALUE),
                 loop ->
                         new HostFailureDetector(

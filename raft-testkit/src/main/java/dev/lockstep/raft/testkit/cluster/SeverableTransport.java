@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LinkDelay;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
@@ -93,6 +94,11 @@ final class SeverableTransport implements Transport {
         @Override
         public PeerBoots peerBoots() {
             return host.peerBoots();
+        }
+
+        @Override
+        public MemoryBudget memory() {
+            return host.memory();
         }
 
         @Override
