@@ -52,7 +52,7 @@ public final class HostConfig {
         storage = settings.apply(Keys.STORAGE, FileStorage.in(directory));
         transport = TransportConfig.read(settings, peers);
         autopilot = readAutopilot(settings);
-        settings.apply(Keys.THREADS, RaftHost.builder()); // reports invalid values at load time
+        settings.apply(Keys.HOST, RaftHost.builder()); // reports invalid values at load time
         ClientConfig.server(settings);
         addAdmin(RaftHost.builder());
     }
@@ -101,7 +101,7 @@ public final class HostConfig {
         if (autopilot != null) {
             builder.autopilot(autopilot);
         }
-        return settings.apply(Keys.THREADS, builder);
+        return settings.apply(Keys.HOST, builder);
     }
 
     /**

@@ -13,6 +13,7 @@ import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.TlsOptions;
@@ -59,8 +60,15 @@ final class Keys {
                     key("sleep-after", (b, v) -> b.sleepAfter(duration(v))),
                     key("election-priority", (b, v) -> b.electionPriority(integer(v))));
 
-    static final List<Key<RaftHost.Builder>> THREADS =
+    static final List<Key<RaftHost.Builder>> HOST =
             List.of(
+                    key(
+                            "memory-bytes",
+                            (b, v) ->
+                                    b.memoryBytes(
+                                            isAuto(v)
+                                                    ? MemoryBudget.defaultLimitBytes()
+                                                    : longBytes(v))),
                     key("core-threads", (b, v) -> b.coreThreads(integer(v))),
                     key("apply-threads", (b, v) -> b.applyThreads(integer(v))),
                     key("stall-timeout", (b, v) -> b.stallTimeout(duration(v))));
@@ -181,7 +189,7 @@ final class Keys {
             Stream.of(
                             OTHER,
                             names(RAFT),
-                            names(THREADS),
+                            names(HOST),
                             names(AUTOPILOT),
                             names(STORAGE),
                             names(TRANSPORT),

@@ -86,6 +86,18 @@ class ConfiguredHostTest {
     }
 
     @Test
+    void memoryBytesSetsTheBudget() throws IOException {
+        try (RaftHost host = builder(Map.of("memory-bytes", "3GiB")).start()) {
+            assertThat(host.memory().limitBytes()).isEqualTo(3L << 30);
+        }
+        try (RaftHost host = builder(Map.of("memory-bytes", "auto")).start()) {
+            assertThat(host.memory().limitBytes()).isEqualTo(Runtime.getRuntime().maxMemory() / 4);
+        }
+        assertThatThrownBy(() -> builder(Map.of("memory-bytes", "64KiB")))
+                .hasMessageContainingAll("memory-bytes", "at least 1 MiB");
+    }
+
+    @Test
     void openChecksOptionsFromALookup() throws IOException {
         try (RaftHost host =
                 builder(Map.of("host-pending-bytes", 1))

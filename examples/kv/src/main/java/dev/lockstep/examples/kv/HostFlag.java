@@ -61,6 +61,11 @@ record HostFlag(String name, String key, String label, String description) {
                             "SIZE",
                             "Log bytes cached in memory (16MiB)."),
                     new HostFlag(
+                            "--memory-bytes",
+                            "memory-bytes",
+                            "SIZE",
+                            "Memory for requests, replies and the log (auto: a quarter of the heap)."),
+                    new HostFlag(
                             "--tls-certificate",
                             "tls.certificate",
                             "FILE",
