@@ -194,7 +194,8 @@ public final class HostRuntime {
                                 ? null
                                 : new ApplicationExecutor(
                                         application, this::startFallbackLoop, clock, failStop),
-                        failStop);
+                        failStop,
+                        memory);
         queryLoops =
                 new QueryLoops(name -> failStop.observe(workers.loop(name)), parts.applyLoops());
         applyLoops = new ApplyLoops(guarded, parts.applyLoops(), queryLoops, clock);

@@ -6,8 +6,10 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -29,6 +31,9 @@ final class ConcurrentQueries {
 
     private static final int MAX_WAITING = 10_000;
 
+    /** A wait that a cheap query can afford if it is mistaken for a prepared one. */
+    private static final long SHORT_WAIT_NANOS = 250_000_000;
+
     private final GroupId group;
     private final QueryLoops.Share threads;
     private final Executor applyQueue;
@@ -36,23 +41,43 @@ final class ConcurrentQueries {
     private final Consumer<PendingRead> prepareAgain;
     private final CostEstimate cost = new CostEstimate();
     private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
+    private final ResultSize resultSize;
     private int running;
+
+    /** The question that was prepared last, while any query is running. */
+    private @Nullable Payload lastQuestion;
 
     ConcurrentQueries(
             GroupId group,
             QueryLoops.Share threads,
             Executor applyQueue,
             Clock clock,
+            ResultSize resultSize,
             Consumer<PendingRead> prepareAgain) {
         this.group = group;
         this.threads = threads;
         this.applyQueue = applyQueue;
         this.clock = clock;
+        this.resultSize = resultSize;
         this.prepareAgain = prepareAgain;
+    }
+
+    /**
+     * Returns whether a read should wait without being prepared first. Only the state machine knows
+     * whether a query is cheap, so that takes a repeated question or a short wait.
+     */
+    boolean shouldWait(Payload question) {
+        if (running < threads.limit()) {
+            return false;
+        }
+        long waitNanos = waitNanos(clock.nanoTime());
+        return (waitNanos > 0 && waitNanos < SHORT_WAIT_NANOS)
+                || Objects.equals(question, lastQuestion);
     }
 
     /** Takes ownership of a query that was prepared at the given index. */
     void submit(PendingRead read, long index, PreparedQuery<Payload> query) {
+        lastQuestion = read.query;
         if (running == threads.limit()) {
             close(query);
             enqueue(read);
@@ -67,7 +92,8 @@ final class ConcurrentQueries {
         running++;
     }
 
-    private void enqueue(PendingRead read) {
+    /** Holds a read until a thread is free, or rejects it. */
+    void enqueue(PendingRead read) {
         while (!waiting.isEmpty() && waiting.getFirst().isDone()) {
             waiting.removeFirst();
         }
@@ -94,10 +120,22 @@ final class ConcurrentQueries {
         long startNanos = clock.nanoTime();
         Payload result = read.isDone() ? null : evaluate(read, query);
         long nanos = clock.nanoTime() - startNanos;
+        long bytes =
+                result == null || result.size() <= ResultAccount.SMALL_BYTES ? 0 : result.size();
+        ResultAccount account = read.receiver().account();
+        if (bytes > 0) {
+            account.charge(bytes);
+        }
         close(query);
         applyQueue.execute(
                 () -> {
-                    running--;
+                    account.release(bytes);
+                    if (--running == 0) {
+                        lastQuestion = null;
+                    }
+                    if (result != null) {
+                        resultSize.record(result.size());
+                    }
                     startWaiting();
                     if (result != null) {
                         cost.record(nanos, clock.nanoTime());
@@ -108,6 +146,10 @@ final class ConcurrentQueries {
 
     /** Returns the result, or null after failing the read. */
     private @Nullable Payload evaluate(PendingRead read, PreparedQuery<Payload> query) {
+        if (!read.receiver().hasRoom(resultSize.bytes())) {
+            read.fail(ResultReceiver.noRoom());
+            return null;
+        }
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY);
         } catch (Throwable e) {

@@ -8,14 +8,17 @@ import dev.lockstep.raft.spi.Workers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * The threads that run a host's prepared queries. A thread is started when a query finds none idle.
- * One group may use only part of them, so that its queries cannot block other groups. Thread-safe.
+ * One group may use only part of the shared threads, and groups take turns. A group with no running
+ * query goes first, and gets a spare thread if other groups hold all shared ones. Thread-safe.
  */
 public final class QueryLoops {
     private static final Logger LOG = Loggers.of(QueryLoops.class);
@@ -25,16 +28,33 @@ public final class QueryLoops {
     /** The number of groups that can use their full share at once. */
     private static final int SHARES = 4;
 
+    /** As many as there are threads to isolate slow state machines. */
+    private static final int SPARE_LOOPS = 64;
+
     private final Workers workers;
     private final int loopsPerGroup;
     private final List<EventLoop> loops = new ArrayList<>();
     private final Deque<EventLoop> idle = new ArrayDeque<>();
-    private final Deque<Runnable> queued = new ArrayDeque<>();
+
+    /** The groups that have queued tasks and no running one, in order of their turns. */
+    private final Set<GroupQueue> starved = new LinkedHashSet<>();
+
+    /** The other groups that have queued tasks. */
+    private final Set<GroupQueue> served = new LinkedHashSet<>();
+
+    private int running;
     private boolean startFailureLogged;
     private boolean closed;
 
     /** One group's tasks, and how many of them it may have in flight. */
     public record Share(GroupTasks tasks, int limit) {}
+
+    private static final class GroupQueue {
+        final Deque<Runnable> tasks = new ArrayDeque<>(0);
+        int running;
+    }
+
+    private record Task(GroupQueue group, Runnable work) {}
 
     public QueryLoops(Workers workers, int applyThreads) {
         this.workers = workers;
@@ -46,23 +66,62 @@ public final class QueryLoops {
     }
 
     public int maxLoops() {
-        return SHARES * loopsPerGroup;
+        return SHARES * loopsPerGroup + SPARE_LOOPS;
     }
 
     Share share() {
-        return new Share(new GroupTasks(this::execute), loopsPerGroup);
+        GroupQueue group = new GroupQueue();
+        return new Share(new GroupTasks(task -> execute(group, task)), loopsPerGroup);
     }
 
-    private synchronized void execute(Runnable task) {
+    private synchronized void execute(GroupQueue group, Runnable work) {
         if (closed) {
             throw new RejectedExecutionException("the host is closed");
         }
-        EventLoop loop = idle.isEmpty() ? startLoop() : idle.pop();
-        if (loop == null) {
-            queued.addLast(task);
-        } else {
+        if (idle.isEmpty() && (group.running == 0 || hasSharedLoop())) {
+            EventLoop started = startLoop();
+            if (started != null) {
+                idle.push(started);
+            }
+        }
+        group.tasks.addLast(work);
+        enqueue(group);
+        Task task = idle.isEmpty() ? null : take();
+        if (task != null) {
+            EventLoop loop = idle.pop();
             loop.execute(() -> drain(loop, task));
         }
+    }
+
+    private boolean hasSharedLoop() {
+        return running < SHARES * loopsPerGroup;
+    }
+
+    private void enqueue(GroupQueue group) {
+        if (group.tasks.isEmpty()) {
+            return;
+        }
+        if (group.running == 0) {
+            served.remove(group);
+            starved.add(group);
+        } else {
+            served.add(group);
+        }
+    }
+
+    /** Returns the task whose turn it is, or null if none may run. */
+    private @Nullable Task take() {
+        Set<GroupQueue> groups = starved.isEmpty() && hasSharedLoop() ? served : starved;
+        if (groups.isEmpty()) {
+            return null;
+        }
+        GroupQueue group = groups.iterator().next();
+        groups.remove(group);
+        Task task = new Task(group, group.tasks.removeFirst());
+        group.running++;
+        running++;
+        enqueue(group);
+        return task;
     }
 
     /** Returns null if the task must wait for a busy loop instead. */
@@ -87,15 +146,18 @@ public final class QueryLoops {
         }
     }
 
-    private void drain(EventLoop loop, Runnable first) {
-        for (Runnable task = first; task != null; task = next(loop)) {
-            task.run();
+    private void drain(EventLoop loop, Task first) {
+        for (Task task = first; task != null; task = next(loop, task.group())) {
+            task.work().run();
             Thread.interrupted(); // a flag that one query left set must not fail the next
         }
     }
 
-    private synchronized @Nullable Runnable next(EventLoop loop) {
-        Runnable task = queued.pollFirst();
+    private synchronized @Nullable Task next(EventLoop loop, GroupQueue finished) {
+        finished.running--;
+        running--;
+        enqueue(finished);
+        Task task = take();
         if (task == null) {
             idle.push(loop);
         }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.StateMachine;
@@ -26,6 +27,11 @@ public final class QueryRunner {
     private final LongSupplier appliedIndex;
     private final QueryLoops.Share queryThreads;
     private final Clock clock;
+
+    private final ResultSize resultSize = new ResultSize();
+
+    /** Whether the state machine has ever declined to prepare a query. */
+    private boolean hasCheapQueries;
 
     /** Null until the state machine prepares a query. */
     private @Nullable ConcurrentQueries concurrent;
@@ -77,8 +83,23 @@ public final class QueryRunner {
                                     + " was reset and has no state yet; read from another replica"));
             return;
         }
+        Payload question = read.query;
+        if (question != null && !read.receiver().hasRoom(resultSize.bytes())) {
+            read.fail(ResultReceiver.noRoom());
+            return;
+        }
         try {
-            Payload question = read.query;
+            if (question != null
+                    && concurrent != null
+                    && !hasCheapQueries
+                    && concurrent.shouldWait(question)) {
+                if (check == null || check.passes()) {
+                    concurrent.enqueue(read);
+                } else {
+                    check.otherwise().run();
+                }
+                return;
+            }
             PreparedQuery<Payload> prepared =
                     question == null ? null : machine.prepareQuery(question);
             if (prepared != null) {
@@ -89,6 +110,10 @@ public final class QueryRunner {
                     question == null
                             ? Payload.EMPTY
                             : Objects.requireNonNullElse(machine.query(question), Payload.EMPTY);
+            if (question != null) {
+                hasCheapQueries = true;
+                resultSize.record(answer.size());
+            }
             if (check == null || check.passes()) {
                 read.complete(appliedIndex.getAsLong(), answer);
             } else {
@@ -114,6 +139,7 @@ public final class QueryRunner {
                             queryThreads,
                             applyQueue,
                             clock,
+                            resultSize,
                             waiting -> queryNow(waiting, null));
         }
         if (check == null || check.passes()) {

@@ -1,6 +1,9 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class Callbacks implements Executor {
     private final Executor completionLoop;
     private final FailStop failStop;
+    private final HostResults results;
     private final @Nullable ApplicationExecutor application;
 
     /** The thread that is running a task of the completion loop, if any. */
@@ -18,7 +22,11 @@ public final class Callbacks implements Executor {
 
     /** Creates a dispatcher for calls that need no outcome if their host fails. */
     public Callbacks(Executor completionLoop, @Nullable ApplicationExecutor application) {
-        this(completionLoop, application, new FailStop());
+        this(
+                completionLoop,
+                application,
+                new FailStop(),
+                new MemoryBudget(MemoryBudget.defaultLimitBytes()));
     }
 
     /**
@@ -28,7 +36,11 @@ public final class Callbacks implements Executor {
      * @param application the application's executor, or null to run callbacks on the host's loops
      */
     public Callbacks(
-            Executor completionLoop, @Nullable ApplicationExecutor application, FailStop failStop) {
+            Executor completionLoop,
+            @Nullable ApplicationExecutor application,
+            FailStop failStop,
+            MemoryBudget budget) {
+        this.results = new HostResults(budget);
         this.failStop = failStop;
         this.completionLoop = task -> completionLoop.execute(() -> runOnCompletionLoop(task));
         this.application = application;
@@ -46,6 +58,10 @@ public final class Callbacks implements Executor {
 
     public FailStop failStop() {
         return failStop;
+    }
+
+    public HostResults results() {
+        return results;
     }
 
     public Executor completionLoop() {
@@ -76,6 +92,22 @@ public final class Callbacks implements Executor {
         } else {
             application.execute(callback);
         }
+    }
+
+    /** Dispatches a result, which is charged while it waits for the application's executor. */
+    public void fromLoop(Runnable callback, long resultBytes) {
+        if (application == null || resultBytes <= ResultAccount.SMALL_BYTES) {
+            fromLoop(callback);
+            return;
+        }
+        // An executor may run a task and reject it too.
+        AtomicLong charged = new AtomicLong(resultBytes);
+        results.local().charge(resultBytes);
+        application.execute(
+                () -> {
+                    results.local().release(charged.getAndSet(0));
+                    callback.run();
+                });
     }
 
     /** Returns whether the caller is a callback that the application's executor rejected. */

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives a proposal's outcome on behalf of a local future or the replica that forwarded it. The
@@ -23,6 +24,11 @@ public interface Completion {
     /** Returns whether the caller has stopped waiting, so that no further attempt may be made. */
     default boolean isAbandoned() {
         return false;
+    }
+
+    /** Returns the receiver whose share of memory the result counts towards, if there is one. */
+    default @Nullable ResultReceiver receiver() {
+        return null;
     }
 
     /** Reports which host threads the proposal needs from now on. */

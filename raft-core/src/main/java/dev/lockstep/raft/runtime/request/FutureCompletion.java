@@ -38,7 +38,13 @@ public final class FutureCompletion implements Completion {
                             if (future.complete(index, result) && meter != null) {
                                 meter.completed(answeredNanos);
                             }
-                        });
+                        },
+                        result.size());
+    }
+
+    @Override
+    public ResultReceiver receiver() {
+        return future.call();
     }
 
     @Override

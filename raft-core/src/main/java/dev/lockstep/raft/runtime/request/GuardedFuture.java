@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.Abandonable;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.Objects;
@@ -25,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A host thread waits in short slices, because the call's route can change during the wait. This
  * keeps signalling off the path of ordinary calls. Other threads wait as usual.
  */
-final class GuardedFuture<T> extends CompletableFuture<T> implements Abandonable {
+final class GuardedFuture<T> extends CompletableFuture<T>
+        implements Abandonable, ResultAccount.Watchable {
     private static final long RECHECK_NANOS = 2_000_000;
 
     private static final VarHandle SOURCE =
@@ -69,6 +71,14 @@ final class GuardedFuture<T> extends CompletableFuture<T> implements Abandonable
         PendingCall<?> call = call();
         if (call != null) {
             call.abandonWith(wrapper);
+        }
+    }
+
+    @Override
+    public void resultGoesTo(ResultAccount account) {
+        PendingCall<?> call = call();
+        if (call != null) {
+            call.resultGoesTo(account);
         }
     }
 

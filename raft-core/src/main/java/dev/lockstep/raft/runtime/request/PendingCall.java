@@ -12,6 +12,7 @@ import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.OpenCalls;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
@@ -26,13 +27,16 @@ import org.slf4j.Logger;
  * this replica appends it, and on the completion loop if it is forwarded or fails. The runtime
  * therefore reports each {@link Route} as the call takes it. Thread-safe.
  */
-public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Call {
+public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Call, ResultReceiver {
     private static final Logger LOG = Loggers.of(PendingCall.class);
 
     // Release writes avoid a fence per step of every call. Readers poll, so they need no more.
     private static final VarHandle ROUTE = field(MethodHandles.lookup(), "route", Route.class);
     private static final VarHandle DELIVERY =
             field(MethodHandles.lookup(), "delivery", Runnable.class);
+
+    /** A backlog of callbacks below this size is not to blame for a shortage of memory. */
+    private static final long MIN_BACKLOG_BYTES = 64 << 10;
 
     /** The threads that must still run for the call to succeed. */
     public enum Route {
@@ -93,6 +97,9 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
 
     /** A library's future that the client holds in place of this call's. */
     private volatile @Nullable Future<?> wrapper;
+
+    /** The account of the server that made this call for a client. */
+    private volatile @Nullable ResultAccount client;
 
     /** Creates a call to a group. */
     public PendingCall(Group group, Route route) {
@@ -175,6 +182,29 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         return future.isDone() || (outer != null && outer.isDone());
     }
 
+    void resultGoesTo(ResultAccount account) {
+        client = account;
+    }
+
+    @Override
+    public ResultAccount account() {
+        return callbacks.results().local();
+    }
+
+    @Override
+    public boolean hasRoom(long expectedBytes) {
+        ResultAccount remote = client;
+        return (remote == null || remote.hasRoom(expectedBytes))
+                && (account().bytes() < MIN_BACKLOG_BYTES || account().hasRoom(expectedBytes));
+    }
+
+    @Override
+    public boolean isOverdrawn() {
+        ResultAccount remote = client;
+        return (remote != null && remote.isOverdrawn())
+                || (account().bytes() >= MIN_BACKLOG_BYTES && account().isOverdrawn());
+    }
+
     public void routed(Route next) {
         ROUTE.setRelease(this, next);
     }
@@ -192,11 +222,11 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
     /** Delivers the result from any thread. The completion must be idempotent. */
     public void deliver(Runnable completion) {
         queuedOnCompletionLoop = true;
-        callbacks.completionLoop().execute(() -> deliverFromLoop(completion));
+        callbacks.completionLoop().execute(() -> deliverFromLoop(completion, 0));
     }
 
     /** Delivers the result from the apply thread or the completion loop. */
-    void deliverFromLoop(Runnable completion) {
+    void deliverFromLoop(Runnable completion, long resultBytes) {
         if (bypassesExecutor) {
             completion.run();
             return;
@@ -204,7 +234,7 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         if (delivery == null) {
             DELIVERY.setRelease(this, completion);
         }
-        callbacks.fromLoop(completion);
+        callbacks.fromLoop(completion, resultBytes);
     }
 
     /** Returns whether any route could need the current thread. */

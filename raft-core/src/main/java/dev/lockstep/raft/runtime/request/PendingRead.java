@@ -62,6 +62,10 @@ public final class PendingRead {
         answer.call().routed(route);
     }
 
+    public ResultReceiver receiver() {
+        return answer.call();
+    }
+
     public @Nullable LeaseCheck leaseCheck() {
         return check;
     }
@@ -105,7 +109,7 @@ public final class PendingRead {
     /** Completes the read. Called on an apply thread or the completion loop. */
     public void complete(long index, Payload result) {
         if (end()) {
-            answer.call().deliverFromLoop(() -> answer.complete(index, result));
+            answer.call().deliverFromLoop(() -> answer.complete(index, result), result.size());
         }
     }
 

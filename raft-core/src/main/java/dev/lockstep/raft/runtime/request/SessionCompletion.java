@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionExpired;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the session table's response into a proposal's outcome. After an attempt with an unknown
@@ -31,6 +32,11 @@ public final class SessionCompletion implements Completion {
     @Override
     public boolean isAbandoned() {
         return next.isAbandoned();
+    }
+
+    @Override
+    public @Nullable ResultReceiver receiver() {
+        return next.receiver();
     }
 
     @Override
