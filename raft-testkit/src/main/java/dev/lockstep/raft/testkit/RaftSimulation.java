@@ -58,6 +58,8 @@ public final class RaftSimulation {
     /** A load run costs about as much CPU time as a run with faults, so few seeds have one. */
     private static final int SEEDS_PER_LOAD_RUN = 8;
 
+    private static final int SEEDS_PER_MEMORY_SHORTAGE = 8;
+
     private final long seed;
     private final FaultPlan plan;
     private final Supplier<? extends Application<?, ?>> application;
@@ -65,6 +67,7 @@ public final class RaftSimulation {
     private @Nullable Set<Integer> only;
     private int keptEvents = 60;
     private boolean hasLoadRun;
+    private boolean isShortOfMemory;
 
     /**
      * Creates a simulation whose plan is derived from the seed. Every eighth seed also checks the
@@ -79,6 +82,7 @@ public final class RaftSimulation {
                 Registers::new,
                 faults -> javaLine(seed + "L", faults) + "\n    or: " + commandLine(seed, faults));
         hasLoadRun = seed % SEEDS_PER_LOAD_RUN == 0;
+        isShortOfMemory = seed % SEEDS_PER_MEMORY_SHORTAGE == SEEDS_PER_MEMORY_SHORTAGE - 1;
     }
 
     /** Creates a simulation of the given plan. The seed determines all random choices. */
@@ -198,6 +202,9 @@ public final class RaftSimulation {
         long cpuBegin = cpuNanos();
         time.recent().keep(keptEvents);
         SimulatedCluster cluster = new SimulatedCluster(time, plan, replicated::machine);
+        if (isShortOfMemory) {
+            cluster.enableMemoryShortage();
+        }
         Workload<I, O> workload = new Workload<>(cluster, replicated);
         Nemesis nemesis = new Nemesis(cluster, workload);
         LogTimeChecker logTime = new LogTimeChecker(cluster);

@@ -12,6 +12,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.SafetyChecker;
 import dev.lockstep.raft.testkit.net.MessageCodec;
 import dev.lockstep.raft.testkit.net.SimulatedNetwork;
+import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,6 +38,7 @@ final class SimulatedCluster {
 
     private final ArrayDeque<SimulatedMachine> spares = new ArrayDeque<>();
     private int processCount;
+    private boolean shortOfMemory;
     private @Nullable AutopilotOptions autopilot;
 
     SimulatedCluster(VirtualTime time, FaultPlan plan, Supplier<StateMachine> application) {
@@ -100,8 +102,18 @@ final class SimulatedCluster {
         autopilot = options;
     }
 
+    /** Gives hosts that boot from now on a {@link MemoryShortage}. */
+    void enableMemoryShortage() {
+        shortOfMemory = true;
+    }
+
+    boolean isShortOfMemory() {
+        return shortOfMemory;
+    }
+
     RaftHost.Builder hostBuilder() {
-        return autopilot == null ? RaftHost.builder() : RaftHost.builder().autopilot(autopilot);
+        RaftHost.Builder builder = RaftHost.builder().memoryBytes(SimulatedProcess.MEMORY_BYTES);
+        return autopilot == null ? builder : builder.autopilot(autopilot);
     }
 
     /** Lists only machines in service, because a host that never starts would block bootstrap. */

@@ -128,6 +128,10 @@ final class SimulatedHost {
                         .listener(watch)
                         .start();
         host = running;
+        if (cluster.isShortOfMemory()) {
+            MemoryShortage.impose(running.memory(), random.fork("memory " + life));
+            time.sometimes().hit("host short of memory");
+        }
         if (onSecondLoop) {
             // The first group that a host hears of takes the first core loop, even if it does not
             // exist.

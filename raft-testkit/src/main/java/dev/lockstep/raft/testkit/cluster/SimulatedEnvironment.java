@@ -97,6 +97,7 @@ final class SimulatedEnvironment implements Environment {
             machine.process = life;
             RaftHost host =
                     RaftHost.builder()
+                            .memoryBytes(SimulatedProcess.MEMORY_BYTES)
                             .cluster("test")
                             .node(node.value())
                             .peers(

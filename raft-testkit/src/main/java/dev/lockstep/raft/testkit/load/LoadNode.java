@@ -107,6 +107,7 @@ final class LoadNode implements RaftListener {
                     .seed(random.nextLong())
                     .coreThreads(1)
                     .applyThreads(1)
+                    .memoryBytes(SimulatedProcess.MEMORY_BYTES)
                     .options(plan.options())
                     .listener(this)
                     .start();

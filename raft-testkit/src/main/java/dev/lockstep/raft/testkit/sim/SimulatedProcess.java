@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
  * creates a new process on the same disk and clock. This class is not thread-safe.
  */
 public final class SimulatedProcess implements Workers {
+    /**
+     * A memory budget for simulated hosts. The default one depends on the heap, so a seed would not
+     * repeat in another JVM.
+     */
+    public static final long MEMORY_BYTES = 1L << 30;
 
     private final VirtualTime time;
     private final MachineClock clock;
