@@ -431,9 +431,46 @@ public final class RaftCore {
         return state.log.cacheBytes();
     }
 
+    /** Estimates the heap that the cache uses, including {@link #pinnedBytes}. */
+    public long logHeapBytes() {
+        return state.log.heapBytes();
+    }
+
+    /** Estimates the heap of the entries that {@link #freeMemory} cannot evict. */
+    public long pinnedBytes() {
+        return state.log.heapBytesAfter(evictableIndex());
+    }
+
+    /**
+     * A leader keeps its uncommitted entries. Any other replica needs only its own disk to free
+     * memory, so it cannot be blocked by entries that commit only with later ones.
+     */
+    private long evictableIndex() {
+        if (roles.fault() != null) {
+            return state.log.lastIndex();
+        }
+        long synced = state.log.syncedIndex();
+        return role() == Role.LEADER ? Math.min(synced, state.commits.committed()) : synced;
+    }
+
+    /** Returns the size of the entries that the state machine has been given and not applied. */
+    public long applyingBytes() {
+        return roles.fault() == null ? state.commits.applyingBytes() : 0;
+    }
+
+    /** Limits {@link #applyingBytes} from the next drain on, except for loaded entries. */
+    public void limitApplyingBytes(long bytes) {
+        state.commits.limitMemory(bytes);
+    }
+
+    /** Returns, after a drain, the limit that an idle state machine needs to continue, or 0. */
+    public long blockedApplyBytes() {
+        return roles.fault() == null ? state.commits.blockedBytes() : 0;
+    }
+
     /** Releases all memory that is not required, regardless of the configured cache size. */
     public void freeMemory() {
         state.outbox.shrink();
-        state.log.evictAll(Math.min(state.disk.durableIndex(), state.commits.committed()));
+        state.log.evictAll(evictableIndex());
     }
 }

@@ -31,6 +31,7 @@ final class StorageDispatcher {
             roles.current().acknowledgeAgain();
         }
         if (state.disk.persisted(token)) {
+            state.log.synced(token.last().index());
             evict();
         }
         roles.current().onDurable();

@@ -3,8 +3,8 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
-import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
@@ -55,8 +55,8 @@ final class CoreLoops implements HostFailureDetector.Groups {
             long seed) {
         this.open = open;
         this.timeoutNanos = options.electionTimeout().toNanos();
-        EntryCacheLimiter.Budget memory =
-                new EntryCacheLimiter.Budget(options.hostCacheBytes(), options.hostPendingBytes());
+        HostLogMemory memory =
+                new HostLogMemory(budget, options.hostCacheBytes(), options.hostPendingBytes());
         this.first =
                 new CoreLoop(
                         clock,

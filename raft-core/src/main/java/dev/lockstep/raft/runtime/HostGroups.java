@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.GroupOpener.Request;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
+import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.loop.HostFailure;
@@ -18,6 +19,7 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.spi.StoredReplica;
 import java.util.ArrayList;
@@ -175,7 +177,10 @@ public final class HostGroups {
                             assignment.apply,
                             new ProposalValidator(machine),
                             callbacks,
-                            new PendingBytes(pendingBytes, open::size),
+                            new PendingBytes(
+                                    pendingBytes,
+                                    open::size,
+                                    new GroupAccount(first.budget(), MemoryUse.REQUESTS)),
                             random.nextLong() >>> 1,
                             this::forget);
             open.put(group.key(), handle);

@@ -33,6 +33,9 @@ public final class CommitQueue {
     private long applyingBytes;
     private boolean loading;
 
+    /** The limit on {@link #applyingBytes} that the host's memory sets. No entry may exceed it. */
+    private long memoryLimitBytes = Long.MAX_VALUE;
+
     /**
      * The size of committed entries not yet dispatched, from {@code countedFrom} on. Entries
      * recovered at startup are not in memory and are not counted.
@@ -81,6 +84,24 @@ public final class CommitQueue {
         return waitingBytes + applyingBytes;
     }
 
+    /** Returns the size of the entries that are dispatched and not yet applied. */
+    public long applyingBytes() {
+        return applyingBytes;
+    }
+
+    public void limitMemory(long bytes) {
+        memoryLimitBytes = bytes;
+    }
+
+    /**
+     * Returns, after {@link #dispatch()}, the size of the entry for which an idle state machine
+     * waits because it exceeds the memory limit, or 0.
+     */
+    public long blockedBytes() {
+        boolean waits = applyingBytes == 0 && !loading && dispatched < dispatchLimit();
+        return waits && log.caches(dispatched + 1) ? log.cached(dispatched + 1).weightBytes() : 0;
+    }
+
     /** Advances the commit index, stopping before the first corrupt entry. */
     public void commitTo(long index) {
         assert index <= log.lastIndex()
@@ -93,6 +114,10 @@ public final class CommitQueue {
     /** Adds the cached committed entries from an index on to {@code waitingBytes}. */
     private void countWaiting(long from) {
         long first = Math.max(from, log.cacheFrom());
+        if (from < first && from <= committed) { // the counted range must have no gap
+            waitingBytes = 0;
+            countedFrom = Long.MAX_VALUE;
+        }
         if (first <= committed && !env.self().isWitness()) {
             waitingBytes += log.bytes(first, committed);
             countedFrom = Math.min(countedFrom, first);
@@ -109,11 +134,18 @@ public final class CommitQueue {
         while (dispatched < until && !loading && applyingBytes < env.options().maxApplyingBytes()) {
             long room = env.options().maxApplyingBytes() - applyingBytes;
             if (!log.caches(dispatched + 1)) {
-                loading = true;
-                outbox.add(new Effect.Load(dispatched + 1, (int) room));
+                // The host sizes the page, and waits for memory if necessary.
+                if (applyingBytes <= memoryLimitBytes / 2) {
+                    loading = true;
+                    outbox.add(new Effect.Load(dispatched + 1, (int) room));
+                }
                 return;
             }
-            dispatch(log.cached(dispatched + 1, until, room));
+            long memory = memoryLimitBytes - applyingBytes;
+            if (log.cached(dispatched + 1).weightBytes() > memory) {
+                return;
+            }
+            dispatch(log.cached(dispatched + 1, until, Math.min(room, memory)));
         }
     }
 

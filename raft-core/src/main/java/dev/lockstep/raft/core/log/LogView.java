@@ -23,6 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class LogView {
     private static final int MIN_RING_SIZE = 4;
 
+    /** A reference and a cumulative size. */
+    private static final int SLOT_BYTES = 12;
+
+    /** What an entry's three objects need beyond {@link Entry#OVERHEAD_BYTES}. */
+    private static final int EXTRA_HEAP_BYTES = 32;
+
     private final Configurations configurations;
     private LogPosition base;
 
@@ -50,6 +56,10 @@ public final class LogView {
     private long cacheBytes;
 
     private long persistFrom;
+
+    /** The entries up to this index can be read from disk. A new term does not reset it. */
+    private long syncedIndex;
+
     private long truncateFrom;
     private long newestTimestampMillis;
 
@@ -135,7 +145,7 @@ public final class LogView {
         lastIndex = entry.index();
         newestTimestampMillis = Math.max(newestTimestampMillis, entry.timestampMillis());
         if (lastIndex - cacheFrom >= ring.length) {
-            growRing();
+            resizeRing(2 * ring.length, lastIndex - 1);
         }
         ring[slot(lastIndex)] = entry;
         bytesUpTo[slot(lastIndex)] =
@@ -182,6 +192,7 @@ public final class LogView {
             runs--;
         }
         cacheFrom = Math.min(cacheFrom, index);
+        syncedIndex = Math.min(syncedIndex, lastIndex);
         if (index < persistFrom) {
             persistFrom = index;
             truncateFrom = truncateFrom == 0 ? index : Math.min(truncateFrom, index);
@@ -221,6 +232,7 @@ public final class LogView {
         }
         clearDisk(position);
         Arrays.fill(ring, null);
+        syncedIndex = 0;
         cacheBytes = 0;
         runs = 0;
         base = position;
@@ -302,13 +314,34 @@ public final class LogView {
         }
     }
 
-    /** Evicts all entries up to an index and shrinks the ring if it is empty. */
+    /** Evicts all entries up to an index and shrinks the ring if it is mostly empty. */
     public void evictAll(long upTo) {
         evict(upTo, 0);
-        if (cacheFrom > lastIndex && ring.length > MIN_RING_SIZE) {
-            ring = new Entry[MIN_RING_SIZE];
-            bytesUpTo = new long[MIN_RING_SIZE];
+        int entries = (int) (lastIndex - cacheFrom + 1);
+        int slots = Math.max(MIN_RING_SIZE, 4 * Integer.highestOneBit(entries));
+        if (slots < ring.length) {
+            resizeRing(slots, lastIndex);
         }
+    }
+
+    /** Records that the log is durable up to an index. */
+    public void synced(long index) {
+        syncedIndex = Math.max(syncedIndex, index);
+    }
+
+    public long syncedIndex() {
+        return syncedIndex;
+    }
+
+    /** Estimates the heap that the cached entries after an index use. */
+    public long heapBytesAfter(long index) {
+        long from = Math.max(index + 1, cacheFrom);
+        return from > lastIndex ? 0 : bytesFrom(from) + (lastIndex - from + 1) * EXTRA_HEAP_BYTES;
+    }
+
+    /** Estimates the heap that the cache uses beyond that of an empty log. */
+    public long heapBytes() {
+        return heapBytesAfter(0) + (long) (ring.length - MIN_RING_SIZE) * SLOT_BYTES;
     }
 
     public long cacheBytes() {
@@ -393,12 +426,13 @@ public final class LogView {
         return (int) index & (ring.length - 1);
     }
 
-    private void growRing() {
+    /** Moves the cached entries up to an index into a new ring. */
+    private void resizeRing(int slots, long upTo) {
         Entry[] old = ring;
         long[] oldBytes = bytesUpTo;
-        ring = new Entry[2 * old.length];
-        bytesUpTo = new long[2 * old.length];
-        for (long i = cacheFrom; i < lastIndex; i++) {
+        ring = new Entry[slots];
+        bytesUpTo = new long[slots];
+        for (long i = cacheFrom; i <= upTo; i++) {
             ring[slot(i)] = old[(int) i & (old.length - 1)];
             bytesUpTo[slot(i)] = oldBytes[(int) i & (old.length - 1)];
         }

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.log.GroupAccount;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -17,6 +18,10 @@ import java.util.Map;
  * the core loop.
  */
 final class HeldForwards {
+    /** The heap that a held message needs beyond its weight. */
+    private static final int EXTRA_HEAP_BYTES = 192;
+
+    private final GroupAccount account;
     private final ArrayDeque<Held> queue = new ArrayDeque<>(1);
     private final Map<Key, Held> retryable = new HashMap<>();
     private long bytes;
@@ -41,6 +46,10 @@ final class HeldForwards {
 
     private record Key(ReplicaId from, EntryKind kind, Payload payload, long position) {}
 
+    HeldForwards(GroupAccount account) {
+        this.account = account;
+    }
+
     void add(ReplicaId from, ForwardProposal message, long deadlineNanos) {
         boolean inSession = message.kind() != EntryKind.COMMAND;
         Held held =
@@ -49,6 +58,7 @@ final class HeldForwards {
         if (first == null) {
             queue.addLast(held);
             bytes += weightOf(held);
+            account.set(heapBytes());
         } else {
             first.retryIds.add(message.id());
             first.after = Math.min(first.after, message.after());
@@ -65,6 +75,7 @@ final class HeldForwards {
 
     private Held removed(Held held) {
         bytes -= weightOf(held);
+        account.set(heapBytes());
         if (held.message.kind() != EntryKind.COMMAND) {
             retryable.remove(keyOf(held));
         }
@@ -91,6 +102,10 @@ final class HeldForwards {
 
     long bytes() {
         return bytes;
+    }
+
+    long heapBytes() {
+        return bytes + (long) queue.size() * EXTRA_HEAP_BYTES;
     }
 
     private static Key keyOf(Held held) {

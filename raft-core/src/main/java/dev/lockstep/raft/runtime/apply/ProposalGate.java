@@ -55,7 +55,8 @@ public final class ProposalGate {
     private final ApplyLoad load;
     private final ApplyWindow window;
     private final Proposals local;
-    private final HeldForwards forwards = new HeldForwards();
+    private final ProposalMemory memory;
+    private final HeldForwards forwards;
     private final Consumer<Event> step;
     private final Consumer<Proposal> propose = this::propose;
     private final BiFunction<ReplicaId, Long, ReplyCompletion> replies;
@@ -79,6 +80,7 @@ public final class ProposalGate {
     public ProposalGate(
             RaftCore core,
             ProposalValidator validator,
+            ProposalMemory memory,
             RaftOptions options,
             ApplyLoad load,
             Proposals local,
@@ -87,6 +89,8 @@ public final class ProposalGate {
             Consumer<@Nullable Overloaded> overloaded) {
         this.core = core;
         this.validator = validator;
+        this.memory = memory;
+        this.forwards = new HeldForwards(memory.held());
         this.options = options;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.load = load;
@@ -114,7 +118,8 @@ public final class ProposalGate {
         long deadlineNanos = nowNanos + timeoutNanos;
         if (!leads() || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
             append(from, message, message.after(), List.of());
-        } else if (forwards.bytes() >= options.maxUncommittedBytes()) {
+        } else if (forwards.bytes() >= options.maxUncommittedBytes()
+                || !memory.mayHold(forwards.heapBytes(), message.kind(), message.payload())) {
             replies.apply(from, message.id()).notDone(local.overloaded());
         } else {
             forwards.add(from, message, deadlineNanos);
@@ -142,9 +147,16 @@ public final class ProposalGate {
             return;
         }
         local.prepareOffers();
+        Overloaded noMemory = null;
         while (held() > 0 && mayAppend(firstKind(), firstDeadlineNanos(), nowNanos)) {
             if (isFirstLocal()) {
-                local.offerFirst(propose);
+                Proposal next = local.firstWaiting();
+                if (next.isFinished() || memory.mayAppend(next.kind, next.payload())) {
+                    local.offerFirst(propose);
+                } else {
+                    noMemory = noMemory == null ? local.outOfLogMemory() : noMemory;
+                    local.rejectFirst(noMemory, nowNanos);
+                }
             } else {
                 // The sender accepts a result for any attempt, so the retries need no entry.
                 HeldForwards.Held first = forwards.removeFirst();
@@ -296,6 +308,10 @@ public final class ProposalGate {
             retryIds.forEach(id -> replies.apply(from, id).tooEarly(appended));
         } else if (isOvertaken(message.kind(), message.position(), appended)) {
             replies.apply(from, message.id()).notDone(Proposals.overtaken());
+        } else if (leads() && !memory.mayAppend(message.kind(), message.payload())) {
+            Overloaded cause = local.outOfLogMemory();
+            replies.apply(from, message.id()).notDone(cause);
+            retryIds.forEach(id -> replies.apply(from, id).notDone(cause));
         } else {
             stepInStream(new Event.Received(from, message), message.stream(), message.position());
         }
@@ -362,7 +378,7 @@ public final class ProposalGate {
     }
 
     private EntryKind firstKind() {
-        return isFirstLocal() ? local.firstWaitingKind() : forwards.firstKind();
+        return isFirstLocal() ? local.firstWaiting().kind : forwards.firstKind();
     }
 
     private long firstDeadlineNanos() {

@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Asks the state machine whether a command may enter the log. Thread-safe. */
 public final class ProposalValidator {
+    private static final int MAX_ESSENTIAL_BYTES = 1024;
+
     private final StateMachine machine;
 
     public ProposalValidator(StateMachine machine) {
@@ -34,6 +36,30 @@ public final class ProposalValidator {
                                     + "Check that clients and hosts use the same command format");
             refusal.initCause(e);
             return refusal;
+        }
+    }
+
+    /** Returns whether a proposal may use the allowance for keep-alives. */
+    public boolean isEssential(EntryKind kind, Payload payload) {
+        if (kind == EntryKind.SESSION) {
+            return true;
+        }
+        Payload command = payload;
+        if (kind == EntryKind.SESSION_COMMAND) {
+            // The check of the size avoids decoding a large command.
+            SessionCommand numbered =
+                    payload.size() > 2 * MAX_ESSENTIAL_BYTES
+                            ? null
+                            : SessionCommandFormat.decode(payload);
+            if (numbered == null) {
+                return false;
+            }
+            command = numbered.command();
+        }
+        try {
+            return command.size() <= MAX_ESSENTIAL_BYTES && machine.isEssential(command);
+        } catch (Throwable e) {
+            return false; // as in refusal, no state has changed
         }
     }
 

@@ -1,17 +1,16 @@
 package dev.lockstep.raft.runtime.log;
 
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
-import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * Bounds the memory that cached log entries use across a host. Each core loop has one instance for
- * its replicas.
+ * Charges evictable log entries to the budget, and evicts them when it is short. Each core loop has
+ * one instance for its replicas.
  *
  * <p>Eviction uses the clock algorithm: a replica that was used since its last visit is skipped,
  * and the others drop their evictable entries until the total fits. Idle groups therefore yield
@@ -21,45 +20,22 @@ public final class EntryCacheLimiter {
     /** Bounds one eviction pass. Otherwise every batch would scan all unevictable caches. */
     private static final int MAX_VISITS = 32;
 
-    private final Budget budget;
+    private final HostLogMemory host;
     private final Executor loop;
     private final LinkedHashSet<Account> turns = new LinkedHashSet<>();
 
     /** Written by the owning loop and read by the others. */
-    private final AtomicLong bytes = new AtomicLong();
+    private final MemoryBudget.Account charged;
 
     /** Whether another loop has requested eviction. */
     private final AtomicBoolean evictionRequested = new AtomicBoolean();
 
-    /** The budget that all core loops of a host share. */
-    public static final class Budget {
-        private final long maxBytes;
-        private final long inFlightBytes;
-        private final AtomicLong bytes = new AtomicLong();
-        private final List<EntryCacheLimiter> all = new CopyOnWriteArrayList<>();
-
-        /**
-         * Creates a budget.
-         *
-         * @param maxBytes the total above which entries are evicted
-         * @param inFlightBytes the additional allowance for entries in flight, which cannot be
-         *     evicted
-         */
-        public Budget(long maxBytes, long inFlightBytes) {
-            this.maxBytes = maxBytes;
-            this.inFlightBytes = inFlightBytes;
-        }
-
-        private boolean isExceeded() {
-            return bytes.get() > maxBytes;
-        }
-    }
-
     /** Creates the instance for one loop. Its methods run on that loop unless noted. */
-    public EntryCacheLimiter(Budget budget, Executor loop) {
-        this.budget = budget;
+    public EntryCacheLimiter(HostLogMemory host, Executor loop) {
+        this.host = host;
         this.loop = loop;
-        budget.all.add(this);
+        this.charged = host.budget.account(MemoryUse.CACHE);
+        host.limiters.add(this);
     }
 
     /** One replica's memory use. */
@@ -73,7 +49,7 @@ public final class EntryCacheLimiter {
         /**
          * Creates an account.
          *
-         * @param cachedBytes supplies the current size of the cache
+         * @param cachedBytes supplies the current size of the evictable entries
          * @param freeMemory drops the evictable entries
          */
         public Account(LongSupplier cachedBytes, Runnable freeMemory) {
@@ -92,26 +68,21 @@ public final class EntryCacheLimiter {
         if (account.bytes > 0) {
             turns.add(account);
         }
-        if (budget.isExceeded()) {
+        if (host.mustEvict()) {
             evict();
-            if (budget.isExceeded()) {
+            if (host.mustEvict()) {
                 requestEviction();
             }
         }
     }
 
-    /** Returns whether leaders should reject proposals to save memory. Thread-safe. */
-    public boolean isOverfull() {
-        return budget.bytes.get() > budget.maxBytes + budget.inFlightBytes;
-    }
-
     private void requestEviction() {
         EntryCacheLimiter largest = null;
-        for (EntryCacheLimiter each : budget.all) {
-            boolean holdsMore = largest == null || each.bytes.get() > largest.bytes.get();
+        for (EntryCacheLimiter each : host.limiters) {
+            boolean holdsMore = largest == null || each.charged.bytes() > largest.charged.bytes();
             largest = each != this && holdsMore ? each : largest;
         }
-        if (largest != null && largest.bytes.get() > 0) {
+        if (largest != null && largest.charged.bytes() > 0) {
             largest.scheduleEviction();
         }
     }
@@ -140,7 +111,7 @@ public final class EntryCacheLimiter {
     private void evict() {
         // Two rounds: the first skips recently used replicas, and the second skips none.
         int left = Math.min(2 * turns.size(), MAX_VISITS);
-        for (; left > 0 && budget.isExceeded() && !turns.isEmpty(); left--) {
+        for (; left > 0 && host.mustEvict() && !turns.isEmpty(); left--) {
             Iterator<Account> first = turns.iterator();
             Account account = first.next();
             first.remove();
@@ -160,8 +131,7 @@ public final class EntryCacheLimiter {
         long more = now - account.bytes;
         if (more != 0) {
             account.bytes = now;
-            bytes.addAndGet(more);
-            budget.bytes.addAndGet(more);
+            charged.set(charged.bytes() + more);
         }
     }
 }

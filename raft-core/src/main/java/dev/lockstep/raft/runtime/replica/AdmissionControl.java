@@ -56,7 +56,16 @@ final class AdmissionControl {
     /** The local leader's last rejection for waiting time, or null once its queue has drained. */
     private volatile @Nullable CachedRefusal queueFull;
 
-    private record CachedRefusal(Overloaded cause, long atNanos) {}
+    private record CachedRefusal(Overloaded cause, Limit limit, long atNanos) {}
+
+    /** The reason for a rejection. */
+    enum Limit {
+        GROUP_PENDING,
+        HOST_PENDING,
+        HOST_ENTRIES,
+        MEMORY,
+        LEADER
+    }
 
     AdmissionControl(
             GroupId group,
@@ -84,10 +93,20 @@ final class AdmissionControl {
                         < full.cause().retryAfter().toNanos() / LEADER_RETRY_DIVISOR) {
             return full.cause();
         }
-        if (isKnownToBeRefused(weight) || isCacheOverfull()) {
-            return refusal();
-        }
-        Overloaded cause = admitRead(weight);
+        return isKnownToBeRefused(weight) ? refusal(Limit.LEADER) : admit(weight, false);
+    }
+
+    /**
+     * Like {@link #admitProposal}, for a keep-alive. It may exceed the memory budget by a small
+     * allowance, and only the leader decides whether the leader can take it.
+     */
+    @Nullable Overloaded admitEssential(long weight) {
+        return admit(weight, true);
+    }
+
+    private @Nullable Overloaded admit(long weight, boolean essential) {
+        Overloaded cause =
+                isCacheOverfull() ? refusal(Limit.HOST_ENTRIES) : count(weight, essential);
         if (cause == null) {
             unseenBytes.addAndGet(weight);
         }
@@ -96,16 +115,32 @@ final class AdmissionControl {
 
     /** Admits and counts a read and returns null, or returns the rejection. */
     @Nullable Overloaded admitRead(long weight) {
+        return count(weight, false);
+    }
+
+    private @Nullable Overloaded count(long weight, boolean essential) {
+        if (!pendingBytes.fitsBudget(weight, essential)) {
+            return refusal(Limit.MEMORY);
+        }
         long before = pendingBytes.getAndAdd(weight);
         long limit = options.hostPendingBytes();
-        boolean isTooMuch =
-                before + weight > options.maxPendingBytes() || pendingBytes.exceedsShare(limit);
-        if (before > 0 && isTooMuch || pendingBytes.exceedsHardLimit(limit, weight)) {
+        boolean groupIsFull = before > 0 && before + weight > options.maxPendingBytes();
+        if (groupIsFull
+                || (before > 0 && pendingBytes.exceedsShare(limit))
+                || pendingBytes.exceedsHardLimit(limit, weight)) {
             pendingBytes.add(-weight);
-            return refusal();
+            return refusal(groupIsFull ? Limit.GROUP_PENDING : Limit.HOST_PENDING);
         }
         acceptedBytes.add(weight);
         return null;
+    }
+
+    /** Returns the rejection of a read that has no query and no deadline, or null. */
+    @Nullable Overloaded refusalOfBarrier() {
+        if (pendingBytes.get() > options.maxPendingBytes()) {
+            return refusal(Limit.GROUP_PENDING);
+        }
+        return pendingBytes.fitsBudget(0, true) ? null : refusal(Limit.MEMORY);
     }
 
     /** Admits and counts a request regardless of the limits. */
@@ -144,7 +179,10 @@ final class AdmissionControl {
      * with null. Called on the core loop.
      */
     void queueFull(@Nullable Overloaded cause) {
-        queueFull = cause == null ? null : new CachedRefusal(cause, host.clock().nanoTime());
+        queueFull =
+                cause == null
+                        ? null
+                        : new CachedRefusal(cause, Limit.LEADER, host.clock().nanoTime());
     }
 
     /** Records a remote leader's overload rejection and retry hint. Called on the core loop. */
@@ -161,7 +199,7 @@ final class AdmissionControl {
     boolean isCacheOverfull() {
         return view.roleView().role() == Role.LEADER
                 && view.uncommittedBytes() > 0
-                && host.memory().isOverfull();
+                && host.logMemory().isOverfull();
     }
 
     /** Estimates the time until half of the pending bytes have completed. */
@@ -195,29 +233,50 @@ final class AdmissionControl {
     }
 
     /** Returns the exception for a request rejected now. */
-    Overloaded refusal() {
+    Overloaded refusal(Limit limit) {
         long nowNanos = host.clock().nanoTime();
         CachedRefusal cached = last;
-        if (cached == null || nowNanos - cached.atNanos() >= FRESH_NANOS) {
-            cached = new CachedRefusal(overloaded(nowNanos), nowNanos);
+        if (cached == null
+                || cached.limit() != limit
+                || nowNanos - cached.atNanos() >= FRESH_NANOS) {
+            cached = new CachedRefusal(overloaded(limit, nowNanos), limit, nowNanos);
             last = cached;
         }
         return cached.cause();
     }
 
-    private Overloaded overloaded(long nowNanos) {
+    private String describe(Limit limit) {
+        return switch (limit) {
+            case GROUP_PENDING -> "maxPendingBytes is " + options.maxPendingBytes();
+            case HOST_PENDING ->
+                    "hostPendingBytes is " + options.hostPendingBytes() + " for all groups";
+            case HOST_ENTRIES ->
+                    "the entries in flight exceed hostCacheBytes plus hostPendingBytes";
+            case MEMORY ->
+                    "requests fill their share of the memory budget (memoryBytes is "
+                            + host.budget().limitBytes()
+                            + ")";
+            case LEADER ->
+                    view.roleView().role() == Role.LEADER
+                            ? "the leader has reached maxUncommittedBytes ("
+                                    + options.maxUncommittedBytes()
+                                    + ") or maxUnappliedBytes ("
+                                    + options.maxUnappliedBytes()
+                                    + ")"
+                            : "the leader has just refused a proposal because it has reached one of its limits";
+        };
+    }
+
+    private Overloaded overloaded(Limit limit, long nowNanos) {
         Duration retryAfter = retryAfter(nowNanos);
         return new Overloaded(
                 "group "
                         + group
                         + " is overloaded: "
                         + pendingBytes.get()
-                        + " bytes of proposals and reads are pending on this host (maxPendingBytes is "
-                        + options.maxPendingBytes()
-                        + ", hostPendingBytes is "
-                        + options.hostPendingBytes()
-                        + " for all groups), or the leader has reached one of its limits; "
-                        + "nothing was done, try again after "
+                        + " bytes of proposals and reads are pending on this host, and "
+                        + describe(limit)
+                        + "; nothing was done, try again after "
                         + retryAfter,
                 retryAfter);
     }

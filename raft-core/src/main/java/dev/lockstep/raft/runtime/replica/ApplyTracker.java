@@ -90,6 +90,16 @@ final class ApplyTracker {
         return false;
     }
 
+    /** Makes the batches in flight urgent, because their memory is needed. */
+    void awaitSubmitted() {
+        if (awaitedIndex < submittedIndex) {
+            awaitedIndex = submittedIndex;
+            if (view.appliedIndex() > core.appliedIndex()) {
+                turn.post(() -> {}); // one has just finished without waking the loop
+            }
+        }
+    }
+
     /** Records a snapshot that replaces all entries up to the given index. */
     void submitSnapshot(long index) {
         submittedIndex = index;

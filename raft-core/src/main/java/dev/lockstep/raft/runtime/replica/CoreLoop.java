@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
@@ -77,7 +78,8 @@ public final class CoreLoop implements CoreScheduler {
     private volatile boolean draining;
     private volatile long probedNanos;
     private final MemoryBudget budget;
-    private final EntryCacheLimiter memory;
+    private final HostLogMemory logMemory;
+    private final EntryCacheLimiter cache;
     private final LogRateLimiter infoLimit;
     private final LogRateLimiter warningLimit;
 
@@ -90,7 +92,7 @@ public final class CoreLoop implements CoreScheduler {
     /**
      * Creates a loop that is not started yet.
      *
-     * @param memory the host's entry cache budget
+     * @param memory the host's limits on log entries
      * @param failureDetector supplies the failure detector that all core loops share
      */
     public CoreLoop(
@@ -98,9 +100,10 @@ public final class CoreLoop implements CoreScheduler {
             Transport transport,
             RaftMetrics metrics,
             MemoryBudget budget,
-            EntryCacheLimiter.Budget memory,
+            HostLogMemory memory,
             Function<CoreLoop, HostFailureDetector> failureDetector) {
-        this.memory = new EntryCacheLimiter(memory, this::post);
+        this.logMemory = memory;
+        this.cache = new EntryCacheLimiter(memory, this::post);
         this.budget = budget;
         this.clock = clock;
         this.infoLimit = new LogRateLimiter(clock::nanoTime);
@@ -215,8 +218,12 @@ public final class CoreLoop implements CoreScheduler {
         return budget;
     }
 
-    EntryCacheLimiter memory() {
-        return memory;
+    HostLogMemory logMemory() {
+        return logMemory;
+    }
+
+    EntryCacheLimiter cache() {
+        return cache;
     }
 
     TimerBarrier timerBarrier() {

@@ -8,19 +8,29 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
+import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.LogStore;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 
-/** Reads entries that are no longer cached from the log store, on the read loop. */
+/**
+ * Reads entries that are no longer cached from the log store, on the read loop. A read waits for
+ * memory, and its page shrinks when memory is short.
+ */
 final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
+
+    /** The charge for which a read waits, unless it asks for less. */
+    private static final int MIN_PAGE_BYTES = 64 << 10;
 
     private final GroupId group;
     private final Replica replica;
@@ -29,6 +39,11 @@ final class EntryLoader {
     private final EventLoop readLoop;
     private final GroupTurn turn;
     private final Consumer<Runnable> later;
+
+    /** One account for each read in progress. Confined to the core loop. */
+    private final List<MemoryBudget.Account> pages = new ArrayList<>(0);
+
+    private boolean closed;
 
     /** Creates a loader that schedules retries through {@code later}. */
     EntryLoader(
@@ -58,16 +73,63 @@ final class EntryLoader {
     }
 
     private void load(Effect.Load effect, long termThen) {
-        long from = effect.from();
-        readLoop.execute(
+        if (!closed) {
+            MemoryBudget.Account page = replica.host.budget().account(MemoryUse.APPLY);
+            pages.add(page);
+            readWhenFree(effect, termThen, page);
+        }
+    }
+
+    private void readWhenFree(Effect.Load effect, long termThen, MemoryBudget.Account page) {
+        page.chargeWhenFree(
+                Math.min(effect.maxBytes(), MIN_PAGE_BYTES),
+                () -> readLoop.execute(() -> read(effect, termThen, page)));
+    }
+
+    /**
+     * Reads a page. Its first entry can have any size, so the budget is checked again here, where
+     * only one read at a time can exceed it.
+     */
+    private void read(Effect.Load effect, long termThen, MemoryBudget.Account page) {
+        MemoryBudget budget = replica.host.budget();
+        long granted = page.bytes();
+        long free = budget.freeBytes(MemoryUse.APPLY) + granted;
+        if (free <= 0 || granted == 0) {
+            page.set(0);
+            readWhenFree(effect, termThen, page); // does nothing if the replica has closed
+            return;
+        }
+        long share = Math.min(free / 2, GroupAccount.headroomBytes(budget));
+        int maxBytes = (int) Math.min(effect.maxBytes(), Math.max(granted, share));
+        page.set(maxBytes);
+        try {
+            List<Entry> entries = store.read(group, effect.from(), maxBytes);
+            page.set(entries.stream().mapToLong(Entry::weightBytes).sum());
+            finish(page, () -> replica.step(new Event.Loaded(effect.from(), entries)));
+        } catch (Throwable e) {
+            finish(page, () -> notLoaded(effect, termThen, e));
+        }
+    }
+
+    /**
+     * Delivers the outcome, and releases the page once the replica is charged for what it keeps.
+     */
+    private void finish(MemoryBudget.Account page, Runnable outcome) {
+        turn.post(
                 () -> {
-                    try {
-                        List<Entry> entries = store.read(group, from, effect.maxBytes());
-                        turn.post(() -> replica.step(new Event.Loaded(from, entries)));
-                    } catch (Throwable e) {
-                        turn.post(() -> notLoaded(effect, termThen, e));
+                    try (page) {
+                        pages.remove(page);
+                        outcome.run();
+                        replica.memory.chargeEntries();
                     }
                 });
+    }
+
+    /** Cancels the reads that have not started. */
+    void close() {
+        closed = true;
+        pages.forEach(MemoryBudget.Account::close);
+        pages.clear();
     }
 
     /**

@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
@@ -102,7 +103,10 @@ public final class GroupHandle implements PendingCall.Group {
                         pendingBytes,
                         options,
                         events,
-                        () -> whenClosed.accept(this));
+                        () -> {
+                            pendingBytes.close();
+                            whenClosed.accept(this);
+                        });
     }
 
     @Override
@@ -201,7 +205,7 @@ public final class GroupHandle implements PendingCall.Group {
             long after) {
         NotDone refusal = invalid(command);
         if (refusal == null) {
-            refusal = refusalOfProposal(command);
+            refusal = refusalOfProposal(EntryKind.COMMAND, command);
         }
         if (refusal != null) {
             host.metrics().proposalRefused(group, refusal.reason());
@@ -263,7 +267,7 @@ public final class GroupHandle implements PendingCall.Group {
         NotDone refusal = invalid(command.command());
         if (refusal == null) {
             Payload payload = SessionCommandFormat.encode(command);
-            refusal = refusalOfProposal(payload);
+            refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, payload);
             if (refusal == null) {
                 start(
                         inSession(EntryKind.SESSION_COMMAND, payload, completion)
@@ -277,7 +281,7 @@ public final class GroupHandle implements PendingCall.Group {
 
     /** Proposes an entry that takes effect only once, however often it is appended. */
     void proposeInSession(EntryKind kind, Payload payload, Completion completion) {
-        NotDone refusal = refusalOfProposal(payload);
+        NotDone refusal = refusalOfProposal(kind, payload);
         if (refusal != null) {
             completion.notDone(refusal);
         } else {
@@ -376,8 +380,9 @@ public final class GroupHandle implements PendingCall.Group {
         if (rejection != null) {
             return CompletableFuture.failedFuture(rejection);
         }
-        if (pendingBytes.get() > options.maxPendingBytes()) {
-            return CompletableFuture.failedFuture(admission.refusal());
+        Overloaded overloaded = admission.refusalOfBarrier();
+        if (overloaded != null) {
+            return CompletableFuture.failedFuture(overloaded);
         }
         ClientFuture<Long> ready = readFuture(ReadLevel.LINEARIZABLE, catchUp::reached);
         barrier(ready, pendingBytes);
@@ -471,9 +476,15 @@ public final class GroupHandle implements PendingCall.Group {
                         + " bytes (maxPayloadBytes); nothing was done");
     }
 
-    private @Nullable NotDone refusalOfProposal(Payload payload) {
+    private @Nullable NotDone refusalOfProposal(EntryKind kind, Payload payload) {
         NotDone rejection = lifecycle.rejection();
-        return rejection == null ? admission.admitProposal(weightOf(payload)) : rejection;
+        if (rejection != null) {
+            return rejection;
+        }
+        NotDone overloaded = admission.admitProposal(weightOf(payload));
+        return overloaded != null && validator.isEssential(kind, payload)
+                ? admission.admitEssential(weightOf(payload))
+                : overloaded;
     }
 
     private static long weightOf(Payload payload) {

@@ -143,7 +143,7 @@ public final class GroupTurn {
                 JvmErrors.rethrow(e);
                 log.bug(LOG, "Running the effects of group {} failed; this is a bug", e);
             }
-            host.memory().used(open.entryMemory());
+            open.memory.endOfTurn();
         }
         due = false;
         if (first != null) {

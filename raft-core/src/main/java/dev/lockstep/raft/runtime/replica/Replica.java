@@ -20,8 +20,8 @@ import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
+import dev.lockstep.raft.runtime.apply.ProposalMemory;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
-import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.Throwables;
@@ -97,8 +97,8 @@ public final class Replica implements SnapshotOwner {
 
     private boolean closed;
 
-    /** Owned by {@link EntryCacheLimiter}. */
-    private final EntryCacheLimiter.Account entryMemory;
+    final ReplicaMemory memory;
+    final AppendThrottle throttle;
 
     public Replica(
             GroupId group,
@@ -120,7 +120,8 @@ public final class Replica implements SnapshotOwner {
         this.effects = new ReplicaEffects(this);
         this.core = core;
         core.readiness().opened(core.last().index());
-        this.entryMemory = new EntryCacheLimiter.Account(core::cachedBytes, core::freeMemory);
+        this.memory = new ReplicaMemory(core, host, handle.turn());
+        this.throttle = new AppendThrottle(core, memory);
         this.host = host;
         this.timerBarrier = host.timerBarrier();
         this.turn = handle.turn();
@@ -170,6 +171,8 @@ public final class Replica implements SnapshotOwner {
                 new ProposalGate(
                         core,
                         handle.validator(),
+                        new ProposalMemory(
+                                core, handle.validator(), memory.pinned(), host.budget()),
                         options,
                         handle.applyQueue().load(),
                         proposals,
@@ -290,10 +293,6 @@ public final class Replica implements SnapshotOwner {
         return quiescence;
     }
 
-    EntryCacheLimiter.Account entryMemory() {
-        return entryMemory;
-    }
-
     @Override
     public void post(Runnable task) {
         turn.post(task);
@@ -401,11 +400,18 @@ public final class Replica implements SnapshotOwner {
         long now = host.clock().nanoTime();
         drainNanos = now;
         messages.reportUnsent();
+        if (throttle.isWaiting()) {
+            throttle.resume(this::step);
+        }
+        memory.beforeDrain();
         reportBusy(now);
         gate.update(now);
         expire(now);
         followLogTime();
         runEffects(() -> offer(now));
+        if (core.commitIndex() > applyTracker.submittedIndex() || memory.awaitsStateMachine()) {
+            applyTracker.awaitSubmitted();
+        }
         reads.run(applyTracker.submittedIndex(), applier.queries()::query);
         updateView();
         handle.admission().viewUpdated(proposals.refusedBytes(), now);

@@ -106,6 +106,9 @@ final class ReplicaMessages {
                 replica.effects.retryLater();
             }
             replica.turn.schedule();
+        } else if (message instanceof AppendEntries append
+                && replica.throttle.drops(from, append)) {
+            replica.turn.schedule();
         } else if (message instanceof EntryCopy copy && !replica.loader.isCopy(copy.entry())) {
             replica.log()
                     .warn(

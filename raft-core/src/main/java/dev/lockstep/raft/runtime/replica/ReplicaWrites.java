@@ -63,7 +63,8 @@ final class ReplicaWrites {
     }
 
     void endOfTurn() {
-        awaitsDisk = core.awaitsDisk();
+        awaitsDisk =
+                core.awaitsDisk() || replica.throttle.isWaiting() || replica.memory.awaitsDisk();
     }
 
     /**

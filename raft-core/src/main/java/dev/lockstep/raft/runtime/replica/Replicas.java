@@ -63,7 +63,8 @@ public final class Replicas {
 
     void remove(Replica replica) {
         byKey.remove(replica.key(), replica);
-        host.memory().closed(replica.entryMemory());
+        replica.memory.close();
+        replica.loader.close();
     }
 
     /**

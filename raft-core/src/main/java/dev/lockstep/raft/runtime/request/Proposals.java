@@ -220,8 +220,8 @@ public final class Proposals {
         return waiting.size();
     }
 
-    public EntryKind firstWaitingKind() {
-        return waiting.getFirst().kind;
+    public Proposal firstWaiting() {
+        return waiting.getFirst();
     }
 
     public long firstWaitingDeadlineNanos() {
@@ -374,6 +374,17 @@ public final class Proposals {
         return overloaded(Duration.ZERO);
     }
 
+    /** Returns the rejection of a leader whose host has no memory for another entry. */
+    public Overloaded outOfLogMemory() {
+        Duration retryAfter = retryHint.get();
+        return new Overloaded(
+                "the leader's entries that are not yet synced or committed fill their share of the"
+                        + " memory budget (memoryBytes), so a disk or a quorum is slower than the writes;"
+                        + " nothing was done, try again after "
+                        + retryAfter,
+                retryAfter);
+    }
+
     /** Returns the leader's retry hint, or zero if the reply has none. */
     public static Duration hintOf(ProposalReply reply) {
         boolean isThere = reply.result().size() == Long.BYTES;
@@ -387,8 +398,8 @@ public final class Proposals {
         Duration own = retryHint.get();
         Duration retryAfter = own.compareTo(leadersHint) < 0 ? leadersHint : own;
         return new Overloaded(
-                "the leader has too many uncommitted or unapplied entries, or its log"
-                        + " is at its size limit and waiting for snapshots; nothing was done, "
+                "the leader has too many uncommitted or unapplied entries, its memory budget"
+                        + " (memoryBytes) is short, or its log is at its size limit and waiting for snapshots; nothing was done, "
                         + "try again after "
                         + retryAfter,
                 retryAfter);

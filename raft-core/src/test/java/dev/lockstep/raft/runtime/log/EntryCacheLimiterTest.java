@@ -2,12 +2,14 @@ package dev.lockstep.raft.runtime.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EntryCacheLimiterTest {
-    private final EntryCacheLimiter.Budget host = new EntryCacheLimiter.Budget(100, 50);
+    private final MemoryBudget budget = new MemoryBudget(1 << 20);
+    private final HostLogMemory host = new HostLogMemory(budget, 100, 50);
     private final EntryCacheLimiter memory = new EntryCacheLimiter(host, Runnable::run);
     private final List<Holder> holders = new ArrayList<>();
 
@@ -112,9 +114,9 @@ class EntryCacheLimiterTest {
         Holder one = new Holder();
         one.underWay = 150;
         one.holds(150);
-        assertThat(memory.isOverfull()).isFalse();
+        assertThat(host.isOverfull()).isFalse();
         one.underWay = 151;
         one.holds(151);
-        assertThat(memory.isOverfull()).isTrue();
+        assertThat(host.isOverfull()).isTrue();
     }
 }

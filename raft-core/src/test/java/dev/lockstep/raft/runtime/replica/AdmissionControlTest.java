@@ -37,29 +37,29 @@ class AdmissionControlTest {
     @Test
     void rejectionsWithinAMillisecondShareAnException() {
         pendingBytes.add(990);
-        Overloaded first = shedding.refusal();
+        Overloaded first = shedding.refusal(AdmissionControl.Limit.LEADER);
         pendingBytes.add(5);
         nowNanos = MILLI - 1;
-        assertThat(shedding.refusal()).isSameAs(first);
+        assertThat(shedding.refusal(AdmissionControl.Limit.LEADER)).isSameAs(first);
         assertThat(first.retryAfter()).isEqualTo(Duration.ofMillis(7));
         assertThat(first).hasMessageContaining("990 bytes").hasMessageContaining("group g");
     }
 
     @Test
     void afterThatTheHintIsANewOne() {
-        Overloaded first = shedding.refusal();
+        Overloaded first = shedding.refusal(AdmissionControl.Limit.LEADER);
         drainRate.update(0, 1_000, 0);
         drainRate.update(100, 1_000, 100 * MILLI);
         pendingBytes.add(1_000);
         nowNanos = 100 * MILLI;
-        Overloaded later = shedding.refusal();
+        Overloaded later = shedding.refusal(AdmissionControl.Limit.LEADER);
         assertThat(later).isNotSameAs(first);
         assertThat(later.retryAfter()).isEqualTo(Duration.ofMillis(500));
     }
 
     @Test
     void sharedRejectionRetainsNoCallerState() {
-        Overloaded shared = shedding.refusal();
+        Overloaded shared = shedding.refusal(AdmissionControl.Limit.LEADER);
         shared.addSuppressed(new IllegalStateException());
         assertThat(shared.getSuppressed()).isEmpty();
         assertThat(shared.getStackTrace()).isEmpty();
@@ -90,12 +90,14 @@ class AdmissionControlTest {
     void remoteLeadersHintReachesClients() {
         view.roleChanged(Role.FOLLOWER, 1, null);
         shedding.refusedByLeader(Duration.ofSeconds(2), 0);
-        assertThat(shedding.refusal().retryAfter()).isEqualTo(Duration.ofSeconds(2));
+        assertThat(shedding.refusal(AdmissionControl.Limit.LEADER).retryAfter())
+                .isEqualTo(Duration.ofSeconds(2));
         nowNanos = 125 * MILLI - 1;
         assertThat(shedding.isKnownToBeRefused(100)).isTrue();
         nowNanos = 125 * MILLI;
         assertThat(shedding.isKnownToBeRefused(100)).isFalse();
-        assertThat(shedding.refusal().retryAfter()).isEqualTo(Duration.ofMillis(7));
+        assertThat(shedding.refusal(AdmissionControl.Limit.LEADER).retryAfter())
+                .isEqualTo(Duration.ofMillis(7));
     }
 
     @Test

@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
@@ -27,12 +27,13 @@ public record RecordingTransport(List<String> done) implements Transport {
     public static CoreLoop host(Clock clock, List<String> done, RaftMetrics metrics) {
         HostIdentity identity =
                 new HostIdentity(new ClusterId("c"), NodeId.of("n1"), new UUID(1, 1), 1, 1);
+        MemoryBudget budget = new MemoryBudget(1L << 30);
         return new CoreLoop(
                 clock,
                 new RecordingTransport(done),
                 metrics,
-                new MemoryBudget(1L << 30),
-                new EntryCacheLimiter.Budget(Integer.MAX_VALUE, Integer.MAX_VALUE),
+                budget,
+                new HostLogMemory(budget, Integer.MAX_VALUE, Integer.MAX_VALUE),
                 loop ->
                         new HostFailureDetector(
                                 loop,

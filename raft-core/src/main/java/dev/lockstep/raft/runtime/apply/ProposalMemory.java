@@ -1,0 +1,52 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Entry;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
+
+/**
+ * Decides whether a leader has the memory to hold or append a proposal. Confined to the core loop.
+ */
+public final class ProposalMemory {
+    private final RaftCore core;
+    private final ProposalValidator validator;
+    private final GroupAccount log;
+    private final GroupAccount held;
+
+    /**
+     * Creates the checks for one replica.
+     *
+     * @param log the account of the replica's entries that cannot be evicted
+     */
+    public ProposalMemory(
+            RaftCore core, ProposalValidator validator, GroupAccount log, MemoryBudget budget) {
+        this.core = core;
+        this.validator = validator;
+        this.log = log;
+        this.held = new GroupAccount(budget, MemoryUse.REQUESTS);
+    }
+
+    boolean mayAppend(EntryKind kind, Payload payload) {
+        return allows(log, core.pinnedBytes(), kind, payload);
+    }
+
+    boolean mayHold(long heldBytes, EntryKind kind, Payload payload) {
+        return allows(held, heldBytes, kind, payload);
+    }
+
+    /** Returns the account of the forwarded proposals that are held. */
+    GroupAccount held() {
+        return held;
+    }
+
+    private boolean allows(GroupAccount account, long heldBytes, EntryKind kind, Payload payload) {
+        long bytes = (long) Entry.OVERHEAD_BYTES + payload.size();
+        return account.allows(heldBytes, bytes)
+                || (validator.isEssential(kind, payload)
+                        && account.allowsEssential(heldBytes, bytes));
+    }
+}

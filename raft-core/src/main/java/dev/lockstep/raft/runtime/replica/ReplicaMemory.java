@@ -1,0 +1,118 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
+import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges a replica's entries to the host's budget once per turn: those that cannot be evicted,
+ * those that can, and those that the state machine has been given. Confined to the core loop.
+ */
+final class ReplicaMemory {
+    private final RaftCore core;
+    private final CoreLoop host;
+    private final GroupTurn turn;
+    private final GroupAccount pinned;
+    private final GroupAccount applying;
+    private final EntryCacheLimiter.Account cached;
+
+    /** This replica's part of the host's total for followers. */
+    private long followerBytes;
+
+    /** The charge for an entry that exceeded the limit, from its request until it is dispatched. */
+    private MemoryBudget.@Nullable Account nextEntry;
+
+    private boolean closed;
+
+    ReplicaMemory(RaftCore core, CoreLoop host, GroupTurn turn) {
+        this.core = core;
+        this.host = host;
+        this.turn = turn;
+        this.pinned = new GroupAccount(host.budget(), MemoryUse.LOG);
+        this.applying = new GroupAccount(host.budget(), MemoryUse.APPLY);
+        this.cached =
+                new EntryCacheLimiter.Account(
+                        () -> core.logHeapBytes() - core.pinnedBytes(), core::freeMemory);
+    }
+
+    /** Returns the account of the entries that cannot be evicted. */
+    GroupAccount pinned() {
+        return pinned;
+    }
+
+    /** Returns whether a follower may append entries of this size. */
+    boolean mayReceive(long bytes) {
+        long held = core.pinnedBytes();
+        if (pinned.allows(held, bytes)) {
+            return true;
+        }
+        chargeEntries(); // the host's total must include the earlier appends of this turn
+        return host.logMemory().followersAreBelowMinimum();
+    }
+
+    /** Returns whether other groups may need the memory that the next sync releases. */
+    boolean awaitsDisk() {
+        return core.pinnedBytes() >= GroupAccount.UNIT_BYTES && pinned.isInDemand();
+    }
+
+    /** Returns whether other groups may need the memory that the state machine releases next. */
+    boolean awaitsStateMachine() {
+        return core.applyingBytes() >= GroupAccount.UNIT_BYTES && applying.isInDemand();
+    }
+
+    /**
+     * Tells the core how much it may dispatch. A stuck state machine keeps its entries, so one
+     * group never gets more than the headroom, or a single larger entry.
+     */
+    void beforeDrain() {
+        long limit = applying.limitBytes(GroupAccount.headroomBytes(host.budget()));
+        core.limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
+    }
+
+    void endOfTurn() {
+        if (closed) {
+            return;
+        }
+        chargeEntries();
+        host.cache().used(cached);
+        long blocked = core.blockedApplyBytes();
+        if (nextEntry != null
+                && (blocked == 0 || nextEntry.bytes() > 0 && nextEntry.bytes() < blocked)) {
+            nextEntry.close();
+            nextEntry = null;
+        }
+        if (nextEntry == null && blocked > 0) {
+            nextEntry = host.budget().account(MemoryUse.APPLY);
+            nextEntry.chargeWhenFree(blocked, () -> turn.post(() -> {}));
+        }
+    }
+
+    /** Updates the charges for the entries that cannot be evicted or are being applied. */
+    void chargeEntries() {
+        pinned.set(core.pinnedBytes());
+        applying.set(core.applyingBytes());
+        countAsFollower(core.role() == Role.LEADER ? 0 : pinned.chargedBytes());
+    }
+
+    private void countAsFollower(long bytes) {
+        if (bytes != followerBytes) {
+            host.logMemory().addFollowerBytes(bytes - followerBytes);
+            followerBytes = bytes;
+        }
+    }
+
+    void close() {
+        closed = true;
+        if (nextEntry != null) {
+            nextEntry.close();
+        }
+        pinned.close();
+        applying.close();
+        countAsFollower(0);
+        host.cache().closed(cached);
+    }
+}
