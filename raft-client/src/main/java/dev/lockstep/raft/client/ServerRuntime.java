@@ -4,6 +4,7 @@ import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -114,6 +115,15 @@ final class ServerRuntime {
                     "refused client "
                             + remote
                             + ": maxConnections or maxConnectionsPerClient is reached",
+                    null);
+            var unused = channel.close();
+            return;
+        }
+        if (!FileDescriptors.admitConnection()) {
+            warn(
+                    "refused client "
+                            + remote
+                            + ": the remaining file descriptors are reserved for the storage and peers; raise the limit (ulimit -n)",
                     null);
             var unused = channel.close();
             return;

@@ -233,8 +233,13 @@ public final class FileStorage implements Storage {
                         ? disk
                         : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
         try {
-            return new LogOpener(limited, random, executors, bound, firstSegmentBytes, cut)
-                    .open(cluster, node);
+            LogStore log =
+                    new LogOpener(limited, random, executors, bound, firstSegmentBytes, cut)
+                            .open(cluster, node);
+            if (disk instanceof FileSystemDisk files) {
+                files.waitForDescriptors();
+            }
+            return log;
         } catch (DiskFullException e) {
             throw new StorageException(
                     new Fault(

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.bootstrap.ServerBootstrap;
@@ -42,6 +43,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class HttpServer implements AutoCloseable {
     static final int MAX_CONNECTIONS = 256;
+
+    /** This many may use the reserve of file descriptors, so that probes are still answered. */
+    private static final int MIN_CONNECTIONS = 16;
+
     private static final int MAX_LINE_BYTES = 4 << 10;
     private static final int MAX_HEADER_BYTES = 8 << 10;
     private static final Duration CLOSING_REQUEST_LIMIT = Duration.ofSeconds(1);
@@ -137,7 +142,8 @@ public final class HttpServer implements AutoCloseable {
     }
 
     private void accept(Channel channel) {
-        if (open.size() >= MAX_CONNECTIONS) {
+        if (open.size() >= MAX_CONNECTIONS
+                || (open.size() >= MIN_CONNECTIONS && !FileDescriptors.admitConnection())) {
             Exchange oldest =
                     open.stream()
                             .filter(Exchange::isEvictable)

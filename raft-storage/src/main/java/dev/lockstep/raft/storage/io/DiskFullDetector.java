@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.io;
 
 import dev.lockstep.raft.model.DiskFullException;
+import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -51,7 +52,17 @@ public final class DiskFullDetector {
 
     /** Returns the free space, or {@link Long#MAX_VALUE} if it is unknown. */
     static long usableBytes(Path directory) throws IOException {
-        FileStore store = store(directory);
+        FileStore store;
+        try {
+            store = store(directory);
+        } catch (IOException e) {
+            // Finding the store needs a file descriptor, and this does not.
+            File file = directory.toFile();
+            if (file.getTotalSpace() > 0) {
+                return file.getUsableSpace();
+            }
+            throw e;
+        }
         return store.getTotalSpace() > 0 ? store.getUsableSpace() : Long.MAX_VALUE;
     }
 

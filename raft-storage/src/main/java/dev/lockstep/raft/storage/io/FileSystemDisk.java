@@ -26,6 +26,7 @@ public final class FileSystemDisk implements Disk {
 
     private final Path directory;
     private final DirectWritePolicy writePolicy = new DirectWritePolicy();
+    private final DescriptorWait descriptors;
     private final DirectorySync directorySync;
 
     /** Whether a direct read has succeeded in this directory. */
@@ -33,7 +34,15 @@ public final class FileSystemDisk implements Disk {
 
     private FileSystemDisk(Path directory) {
         this.directory = directory;
-        this.directorySync = new DirectorySync(directory, () -> openDirectory(directory));
+        this.descriptors = new DescriptorWait(directory);
+        this.directorySync =
+                new DirectorySync(
+                        directory, () -> descriptors.open(() -> openDirectory(directory)));
+    }
+
+    /** From now on, operations wait for a free file descriptor instead of failing. */
+    public void waitForDescriptors() {
+        descriptors.enable();
     }
 
     /** Opens the directory, creating it durably if it is missing. */
@@ -147,7 +156,7 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public List<String> list() throws IOException {
-        try (Stream<Path> files = Files.list(directory)) {
+        try (Stream<Path> files = descriptors.open(() -> Files.list(directory))) {
             return files.map(file -> String.valueOf(file.getFileName())).sorted().toList();
         }
     }
@@ -155,8 +164,9 @@ public final class FileSystemDisk implements Disk {
     @Override
     public File create(String name) throws IOException {
         try {
-            return ChannelFile.open(
-                    directory.resolve(name), writePolicy, StandardOpenOption.CREATE_NEW);
+            // Two steps, so that repeating the second does not find the file in its way.
+            Path path = descriptors.open(() -> Files.createFile(directory.resolve(name)));
+            return descriptors.open(() -> ChannelFile.open(path, writePolicy));
         } catch (IOException e) {
             throw DiskFullDetector.translate(directory, e);
         }
@@ -165,7 +175,7 @@ public final class FileSystemDisk implements Disk {
     @Override
     public File open(String name) throws IOException {
         try {
-            return ChannelFile.open(directory.resolve(name), writePolicy);
+            return descriptors.open(() -> ChannelFile.open(directory.resolve(name), writePolicy));
         } catch (NoSuchFileException e) {
             throw e;
         } catch (IOException e) {
@@ -175,13 +185,17 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public File openToRead(String name) throws IOException {
-        return ChannelFile.openToRead(directory.resolve(name));
+        return descriptors.open(() -> ChannelFile.openToRead(directory.resolve(name)));
     }
 
     @Override
     public File openToProve(String name) throws IOException {
-        File uncached = UncachedFile.open(directory.resolve(name), readsPastCache());
-        return uncached == null ? openToRead(name) : uncached;
+        Path path = directory.resolve(name);
+        return descriptors.open(
+                () -> {
+                    File uncached = UncachedFile.open(path, readsPastCache());
+                    return uncached == null ? ChannelFile.openToRead(path) : uncached;
+                });
     }
 
     /**

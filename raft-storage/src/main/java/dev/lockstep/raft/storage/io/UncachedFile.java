@@ -44,13 +44,16 @@ final class UncachedFile implements Disk.File {
         FileChannel channel;
         int unit;
         try {
-            long blockSize = Files.getFileStore(path).getBlockSize();
+            long blockSize = blockSize(path);
             if (blockSize > DirectChannel.MAX_UNIT_BYTES || Long.bitCount(blockSize) != 1) {
                 return null;
             }
             unit = (int) blockSize;
             channel = FileChannel.open(path, StandardOpenOption.READ, DirectOption.find());
         } catch (IOException e) {
+            if (DescriptorWait.isShortage(e)) {
+                throw e;
+            }
             if (known) {
                 throw DiskFullDetector.withName(path, e);
             }
@@ -59,6 +62,15 @@ final class UncachedFile implements Disk.File {
             return null;
         }
         return of(path, channel, unit, known);
+    }
+
+    /** Tries twice: a shortage of descriptors can end before it is recognized as the cause. */
+    private static long blockSize(Path path) throws IOException {
+        try {
+            return Files.getFileStore(path).getBlockSize();
+        } catch (IOException e) {
+            return Files.getFileStore(path).getBlockSize();
+        }
     }
 
     /** Like {@link #open}, for an open channel. Closes the channel if the first read fails. */

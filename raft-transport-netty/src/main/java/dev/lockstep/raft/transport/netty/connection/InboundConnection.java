@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.codec.Frame;
@@ -27,6 +28,9 @@ final class InboundConnection extends PeerConnection {
      * oldest one.
      */
     private static final int MAX_PENDING_HANDSHAKES = 256;
+
+    /** The limit while only the reserve of file descriptors is left. */
+    private static final int MIN_PENDING_HANDSHAKES = 16;
 
     /** The number of its own keepalive intervals after which a silent peer is presumed dead. */
     private static final int IDLE_INTERVALS = 5;
@@ -71,7 +75,9 @@ final class InboundConnection extends PeerConnection {
             disconnect(ctx);
             return;
         }
-        if (host.pendingHandshakes.size() >= MAX_PENDING_HANDSHAKES) {
+        int pending = host.pendingHandshakes.size();
+        if (pending >= MAX_PENDING_HANDSHAKES
+                || (pending >= MIN_PENDING_HANDSHAKES && !FileDescriptors.admitConnection())) {
             Map.Entry<InboundConnection, ChannelHandlerContext> excess = evictionCandidate();
             host.counters.connectionsRefused.increment();
             excess.getKey().disconnect(excess.getValue());
