@@ -174,9 +174,10 @@ public final class KvNode implements AutoCloseable {
                                         ? List.of()
                                         : List.of("the Redis port is not bound yet"));
             }
-            KvStore store = new KvStore();
+            KvStore store = new KvStore(host.memory().limitBytes());
             RaftGroup group = host.open(GROUP, founders, store);
-            KvServer server = KvServer.start(group, store, Clock.SYSTEM, redis, clients);
+            KvServer server =
+                    KvServer.start(group, store, Clock.SYSTEM, redis, clients, host.memory());
             bound.set(true);
             return new KvNode(
                     host, group, server, new MemoryLimitTicker(host, group, store, maxMemoryBytes));

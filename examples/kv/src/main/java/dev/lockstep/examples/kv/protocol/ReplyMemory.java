@@ -3,24 +3,27 @@ package dev.lockstep.examples.kv.protocol;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the total memory of replies not yet written to a socket. Each client has its own limit,
- * but a few dozen clients that read nothing could still exhaust memory. Thread-safe.
+ * Charges the replies that are not yet written to a socket to the host's budget. Thread-safe.
  *
  * <p>A large reply may use at most half of the remaining budget. Large replies are therefore
  * rejected well before the budget is exhausted, and other clients are still served.
  */
 public final class ReplyMemory {
-    /**
-     * Replies up to this size are never rejected. When the budget is exhausted, each client gets
-     * one at a time.
-     */
+    /** Replies up to this size are rejected only when memory is full. */
     private static final int SMALL_BYTES = 64 * 1024;
+
+    /**
+     * Replies up to this size, such as those to a whole batch of SET or INCR, are never rejected.
+     * When memory is full, each client gets one at a time.
+     */
+    private static final int TINY_BYTES = 16 * 1024;
 
     private static final String NO_MEMORY =
             "not enough memory for a reply of this size until clients read their "
@@ -31,8 +34,8 @@ public final class ReplyMemory {
 
     private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-    private final long maxBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    private final MemoryBudget budget;
+    private final MemoryBudget.Account account;
 
     /**
      * Replies whose memory has been reserved.
@@ -41,33 +44,33 @@ public final class ReplyMemory {
      */
     public record Reservation(List<ByteBuffer> replies, long bytes) {}
 
-    public ReplyMemory(long maxBytes) {
-        this.maxBytes = maxBytes;
+    public ReplyMemory(MemoryBudget budget) {
+        this.budget = budget;
+        this.account = budget.account(MemoryUse.RESULTS);
     }
 
-    /**
-     * Creates a budget of a quarter of the maximum heap size. Replies use direct memory, whose
-     * limit defaults to the heap's.
-     */
-    public static ReplyMemory ofHeap() {
-        return new ReplyMemory(Runtime.getRuntime().maxMemory() / 4);
-    }
-
+    /** Returns whether replies hold three quarters of their use; queries need the rest. */
     public boolean isFull() {
-        return usedBytes.get() >= maxBytes;
+        return account.bytes() / 3 >= budget.freeBytes(MemoryUse.RESULTS);
     }
 
     public long usedBytes() {
-        return usedBytes.get();
+        return account.bytes();
     }
 
     public boolean fits(long bytes) {
-        return bytes <= SMALL_BYTES || bytes <= (maxBytes - usedBytes.get()) / 2;
+        return bytes <= TINY_BYTES
+                || (!isFull()
+                        && bytes <= Math.max(SMALL_BYTES, budget.freeBytes(MemoryUse.RESULTS) / 2));
     }
 
     /** Adds to the memory in use; a negative value releases memory. */
     public void add(long bytes) {
-        usedBytes.addAndGet(bytes);
+        if (bytes > 0) {
+            account.charge(bytes);
+        } else {
+            account.release(-bytes);
+        }
     }
 
     /**

@@ -1,33 +1,61 @@
 package dev.lockstep.examples.kv.protocol;
 
-import java.util.concurrent.atomic.AtomicLong;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 
 /**
- * Limits the total memory of partial and queued requests. Each client has its own limit, but
- * thousands of clients could still exhaust memory. Thread-safe.
+ * Charges connections and their partial, queued and unanswered requests to the host's budget. All
+ * requests share one account, so they take at most half of the memory for incoming messages, and
+ * peers keep the rest. Thread-safe.
  */
 public final class RequestMemory {
     public static final String FULL =
             "OVERLOADED nothing was done: pending requests have reached the memory limit";
 
-    private final long maxBytes;
-    private final AtomicLong usedBytes = new AtomicLong();
+    /** The heap of an idle connection's channel, handlers and session. */
+    private static final int CONNECTION_BYTES = 2048;
 
-    public RequestMemory(long maxBytes) {
-        this.maxBytes = maxBytes;
+    private final MemoryBudget budget;
+    private final MemoryBudget.Account requests;
+    private final MemoryBudget.Account connections;
+
+    public RequestMemory(MemoryBudget budget) {
+        this.budget = budget;
+        this.requests = budget.account(MemoryUse.INCOMING);
+        this.connections = budget.account(MemoryUse.INCOMING);
     }
 
-    /** Creates a budget of a quarter of the maximum heap size. */
-    public static RequestMemory ofHeap() {
-        return new RequestMemory(Runtime.getRuntime().maxMemory() / 4);
+    /** Returns the number of connections that fit into a quarter of the budget. */
+    public long maxConnections() {
+        return budget.limitBytes() / 4 / CONNECTION_BYTES;
     }
 
+    /** Charges new connections; a negative count releases closed ones. */
+    public void addConnections(int count) {
+        add(connections, (long) count * CONNECTION_BYTES);
+    }
+
+    /** Returns whether new requests must be refused. */
     public boolean isFull() {
-        return usedBytes.get() >= maxBytes;
+        return !requests.fits(1);
     }
 
+    /** Returns whether clients should wait for their replies before more is read from them. */
+    public boolean isShort() {
+        return !requests.fits(2 * requests.bytes());
+    }
+
+    /** Returns the memory of all requests. */
     public long usedBytes() {
-        return usedBytes.get();
+        return requests.bytes();
+    }
+
+    private static void add(MemoryBudget.Account account, long bytes) {
+        if (bytes > 0) {
+            account.charge(bytes);
+        } else {
+            account.release(-bytes);
+        }
     }
 
     /** One client's share of the budget. Not thread-safe. */
@@ -37,7 +65,7 @@ public final class RequestMemory {
         /** Sets the number of bytes that this share uses. */
         public void set(long now) {
             if (now != bytes) {
-                usedBytes.addAndGet(now - bytes);
+                add(requests, now - bytes);
                 bytes = now;
             }
         }

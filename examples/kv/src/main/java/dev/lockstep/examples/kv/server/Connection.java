@@ -67,6 +67,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     private final ReplyMemory replies;
     private long waitingBytes;
 
+    /** The memory of the requests in {@link #batch}. */
+    private long batchBytes;
+
     /** Reply bytes not yet written to the socket. */
     private long unsentBytes;
 
@@ -134,7 +137,16 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         closing = true;
         session.close();
         waiting.clear();
-        share.set(0);
+        accountForMemory();
+    }
+
+    /** A batch in flight stays in memory even if its client has left. */
+    private void accountForMemory() {
+        if (closing) {
+            share.set(inFlight == null ? 0 : batchBytes);
+        } else {
+            share.set(waitingBytes + batchBytes + session.transaction().memoryBytes());
+        }
     }
 
     /**
@@ -166,8 +178,11 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             LingeringClose.start(context.channel());
         }
         context.flush();
-        share.set(closing ? 0 : waitingBytes + session.transaction().memoryBytes());
-        boolean hasCapacity = waitingBytes < MAX_WAITING_BYTES && context.channel().isWritable();
+        accountForMemory();
+        boolean hasCapacity =
+                waitingBytes < MAX_WAITING_BYTES
+                        && context.channel().isWritable()
+                        && (waiting.isEmpty() || !session.serverContext().requests().isShort());
         if (!closing && context.channel().config().isAutoRead() != hasCapacity) {
             context.channel().config().setAutoRead(hasCapacity);
         }
@@ -216,6 +231,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         PipelineBatch next = new PipelineBatch();
         int bytes = session.transaction().logBytes();
         long answerBytes = 0;
+        long transactionBytes = session.transaction().memoryBytes();
         while (hasNextRequest() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
             int weight = waiting.element().logBytes();
             if (next.size() > 0 && bytes + weight > maxBatchBytes) {
@@ -225,6 +241,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             ClientRequest request = waiting.remove();
             acceptedRequests = Math.max(0, acceptedRequests - 1);
             waitingBytes -= request.memoryBytes();
+            batchBytes += request.memoryBytes();
             Step step = stepOf(request);
             if (step instanceof Step.Immediate known) {
                 answerBytes += known.reply().maxBytes();
@@ -234,7 +251,12 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                                 : session.transaction().drop(request.command(), ReplyMemory.FULL);
             }
             next.add(step);
+            if (answerBytes > SMALL_BYTES && replies.isFull()) {
+                break; // the rest can be answered once the client has read these replies
+            }
         }
+        // EXEC moves the queued commands into the batch.
+        batchBytes += Math.max(0, transactionBytes - session.transaction().memoryBytes());
         session.serverContext().commands().addAndGet(next.size());
         return next;
     }
@@ -259,6 +281,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         inFlight.whenCompleteAsync(
                 (reserved, failure) -> {
                     inFlight = null;
+                    if (closing) {
+                        accountForMemory();
+                    }
                     try {
                         if (failure == null) {
                             write(
@@ -302,6 +327,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         boolean isLast = current.isAnswered() && current.endsConnection();
         if (current.isAnswered()) {
             batch = null;
+            batchBytes = 0;
         }
         if (isLast) {
             closing = true;

@@ -10,6 +10,8 @@ import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.spi.MemoryBudget;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -162,12 +164,30 @@ public final class KvServer implements AutoCloseable {
             ClientSettings settings)
             throws IOException {
         return start(
+                group,
+                store,
+                clock,
+                address,
+                settings,
+                new MemoryBudget(MemoryBudget.defaultLimitBytes()));
+    }
+
+    /** Starts a server that charges its connections, requests and replies to its host's budget. */
+    public static KvServer start(
+            RaftGroup group,
+            KvStore store,
+            Clock clock,
+            InetSocketAddress address,
+            ClientSettings settings,
+            MemoryBudget memory)
+            throws IOException {
+        return start(
                 new ServerContext(
                         group,
                         store,
                         clock,
-                        RequestMemory.ofHeap(),
-                        ReplyMemory.ofHeap(),
+                        new RequestMemory(memory),
+                        new ReplyMemory(memory),
                         settings),
                 address,
                 CLIENT_TIMEOUT);
@@ -236,24 +256,41 @@ public final class KvServer implements AutoCloseable {
         private final Duration timeout;
         private final Map<EventLoop, ReplicatedStore> stores = new ConcurrentHashMap<>();
         private final CommandTable table;
+        private long nextWarningNanos;
 
         Initializer(ServerContext serverContext, ChannelGroup channels, Duration timeout) {
             this.serverContext = serverContext;
             this.channels = channels;
             this.timeout = timeout;
             this.table = CommandTable.create();
+            this.nextWarningNanos = serverContext.clock().nanoTime();
         }
 
         @Override
         protected void initChannel(Channel channel) {
             // Register this first, so that a failure below cannot leak a client slot.
-            channel.closeFuture().addListener(closed -> serverContext.clients().decrementAndGet());
+            channel.closeFuture()
+                    .addListener(
+                            closed -> {
+                                serverContext.clients().decrementAndGet();
+                                serverContext.requests().addConnections(-1);
+                            });
+            serverContext.requests().addConnections(1);
             int clients = serverContext.clients().incrementAndGet();
             SslContext tls = serverContext.settings().tls();
+            boolean hasDescriptor = FileDescriptors.admitConnection();
+            if (!hasDescriptor) {
+                warnOfDescriptors();
+            }
+            if (tls != null && !hasDescriptor) {
+                var unused = channel.close(); // an idle client would never finish the handshake
+                return;
+            }
             if (tls != null) {
                 channel.pipeline().addLast(tls.newHandler(channel.alloc()));
             }
-            if (clients > MAX_CLIENTS) {
+            if (!hasDescriptor
+                    || clients > Math.min(MAX_CLIENTS, serverContext.requests().maxConnections())) {
                 // Netty would log a TLS failure, whose message can quote a password.
                 channel.pipeline().addLast(new CloseOnError());
                 byte[] error =
@@ -283,6 +320,15 @@ public final class KvServer implements AutoCloseable {
                         .addLast(new Connection(table, store, session, MAX_REQUEST_BYTES));
             }
             channels.add(channel);
+        }
+
+        private synchronized void warnOfDescriptors() {
+            long nowNanos = serverContext.clock().nanoTime();
+            if (nowNanos - nextWarningNanos >= 0) {
+                nextWarningNanos = nowNanos + TimeUnit.MINUTES.toNanos(1);
+                log.warn(
+                        "Refusing new Redis clients: the remaining file descriptors are reserved for the storage and peers. Close idle clients, or raise the limit (ulimit -n).");
+            }
         }
     }
 

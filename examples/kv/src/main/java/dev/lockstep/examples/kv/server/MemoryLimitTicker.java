@@ -25,7 +25,7 @@ public final class MemoryLimitTicker implements AutoCloseable {
     private static final String ATTRIBUTE = "kv.maxmemory";
     private static final long PERIOD_MILLIS = 100;
 
-    /** The heap set aside for the log cache and the server itself. */
+    /** The heap set aside for the server itself (one half) and a small memory budget. */
     private static final long RESERVED_BYTES = 64L * 1024 * 1024;
 
     private final RaftHost host;
@@ -46,17 +46,18 @@ public final class MemoryLimitTicker implements AutoCloseable {
         this.host = host;
         this.group = group;
         this.store = store;
-        host.advertise(ATTRIBUTE, Long.toString(bytes == MemoryLimit.AUTO ? ofHeap() : bytes));
+        long auto = ofHeap(Runtime.getRuntime().maxMemory(), host.memory().limitBytes());
+        host.advertise(ATTRIBUTE, Long.toString(bytes == MemoryLimit.AUTO ? auto : bytes));
         timer.scheduleWithFixedDelay(this::tick, 0, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /**
      * Allows the data a third of the heap. A snapshot retains overwritten values, which can take
-     * another third, and requests need the rest.
+     * another third. The default budget fits into the rest; a larger one reduces the data's share.
      */
-    private static long ofHeap() {
-        long heap = Runtime.getRuntime().maxMemory();
-        return Math.max(heap / 16, (heap - RESERVED_BYTES) / 3);
+    static long ofHeap(long heapBytes, long budgetBytes) {
+        long besideBudget = (heapBytes - budgetBytes - RESERVED_BYTES / 2) / 2;
+        return Math.max(heapBytes / 16, Math.min((heapBytes - RESERVED_BYTES) / 3, besideBudget));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // the next tick retries after a failure

@@ -4,6 +4,7 @@ import dev.lockstep.examples.kv.notification.EventClasses;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PublishingStateMachine;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
@@ -30,11 +31,29 @@ public final class KvStore implements PublishingStateMachine {
 
     private static final int NEWEST_SNAPSHOT_FORMAT = 2;
 
+    private final int maxQueryBytes;
     private final Keyspace space = new Keyspace();
     private long lastIndex;
     private volatile Counts counts = new Counts(0, 0, StoredValue.NEVER);
     private volatile Memory memory = new Memory(0, MemoryLimit.NONE);
     private volatile int version = 1;
+
+    /** Creates a store for a host with the default memory budget. */
+    public KvStore() {
+        this(MemoryBudget.defaultLimitBytes());
+    }
+
+    /**
+     * Creates a store that builds no reply larger than a quarter of its host's memory budget. The
+     * limit applies to queries only, so it may differ between nodes.
+     */
+    public KvStore(long budgetBytes) {
+        this.maxQueryBytes =
+                (int)
+                        Math.max(
+                                BatchResult.LOG_BYTES,
+                                Math.min(BatchResult.QUERY_BYTES, budgetBytes / 4));
+    }
 
     /**
      * Statistics published to other threads after each command.
@@ -155,7 +174,7 @@ public final class KvStore implements PublishingStateMachine {
     }
 
     private Payload answer(Request.Query query) {
-        BatchResult answers = new BatchResult(BatchResult.QUERY_BYTES);
+        BatchResult answers = new BatchResult(maxQueryBytes);
         ExpiryAwareReadView view = new ExpiryAwareReadView(space, query.readerMillis());
         for (Read read : query.reads()) {
             if (!answers.hasCapacity()) {

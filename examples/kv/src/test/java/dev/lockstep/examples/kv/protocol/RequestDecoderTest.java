@@ -3,6 +3,7 @@ package dev.lockstep.examples.kv.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
+import dev.lockstep.raft.spi.MemoryBudget;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.lang.management.ManagementFactory;
@@ -14,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class RequestDecoderTest {
     private static final int MAX_BYTES = 2_000_000;
 
-    private final RequestMemory memory = new RequestMemory(100_000);
+    private final RequestMemory memory = new RequestMemory(new MemoryBudget(1 << 20));
     private final EmbeddedChannel channel =
             new EmbeddedChannel(new RequestDecoder(MAX_BYTES, memory));
 
@@ -132,11 +133,11 @@ class RequestDecoderTest {
     @Test
     void partialRequestIsDroppedWhenMemoryIsFull() {
         RequestMemory.Share others = memory.new Share();
-        others.set(70_000);
+        others.set(260_000); // requests may take 280 KiB of this budget
         receive("*1\r\n$50000\r\n" + "x".repeat(20_000));
-        assertThat(memory.usedBytes()).isEqualTo(90_000);
+        assertThat(memory.usedBytes()).isEqualTo(280_000);
         receive("x".repeat(20_000));
-        assertThat(memory.usedBytes()).isEqualTo(70_000);
+        assertThat(memory.usedBytes()).isEqualTo(260_000);
         receive("x".repeat(10_000) + "\r\n*1\r\n$4\r\nPING\r\n");
         assertThat(channel.<ClientRequest>readInbound())
                 .isEqualTo(new ClientRequest.Rejected("", RequestMemory.FULL));

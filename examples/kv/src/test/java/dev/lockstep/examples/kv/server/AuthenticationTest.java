@@ -8,6 +8,7 @@ import dev.lockstep.examples.kv.protocol.Password;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -33,8 +34,8 @@ class AuthenticationTest {
                         group,
                         store,
                         clock,
-                        RequestMemory.ofHeap(),
-                        ReplyMemory.ofHeap(),
+                        new RequestMemory(new MemoryBudget(64 << 20)),
+                        new ReplyMemory(new MemoryBudget(64 << 20)),
                         new ClientSettings(new Password("secret"), null, null));
         channel.freezeTime();
         channel.pipeline()

@@ -10,6 +10,7 @@ import dev.lockstep.examples.kv.protocol.ClientRequest;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
@@ -26,10 +27,10 @@ class ConnectionTest {
     private final ManualClock clock = new ManualClock();
     private final KvStore store = new KvStore();
     private final DirectGroup group = new DirectGroup(store, clock);
-    private final RequestMemory requests = new RequestMemory(100_000);
+    private final RequestMemory requests = new RequestMemory(new MemoryBudget(1 << 20));
     private final ServerContext serverContext =
             new ServerContext(
-                    group, store, clock, requests, new ReplyMemory(TestServer.REPLY_BYTES));
+                    group, store, clock, requests, new ReplyMemory(new MemoryBudget(64 << 20)));
     private final EmbeddedChannel channel = new EmbeddedChannel();
 
     ConnectionTest() {
@@ -63,6 +64,29 @@ class ConnectionTest {
         channel.runPendingTasks();
         assertThat(group.log()).hasSize(1);
         assertThat(channel.isOpen()).as("the client can't know what was done").isFalse();
+    }
+
+    @Test
+    void requestInFlightStaysChargedAfterItsClientLeft() {
+        group.hold();
+        receive("SET", "k", "v".repeat(50_000));
+        assertThat(requests.usedBytes()).isGreaterThan(50_000);
+        channel.pipeline().fireChannelInactive();
+        assertThat(requests.usedBytes()).isGreaterThan(50_000);
+        group.release();
+        channel.runPendingTasks();
+        assertThat(requests.usedBytes()).isZero();
+    }
+
+    @Test
+    void clientsAreLimitedByTheBudget() {
+        serverContext.clients().set(128);
+        ChannelGroup clients = new DefaultChannelGroup(channel.eventLoop());
+        EmbeddedChannel another =
+                new EmbeddedChannel(
+                        new KvServer.Initializer(serverContext, clients, Duration.ofMinutes(1)));
+        assertThat(another.isOpen()).isFalse();
+        another.releaseOutbound();
     }
 
     @Test

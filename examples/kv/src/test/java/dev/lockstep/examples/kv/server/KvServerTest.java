@@ -12,6 +12,7 @@ import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
+import dev.lockstep.raft.spi.MemoryUse;
 import io.netty.channel.epoll.Epoll;
 import java.io.EOFException;
 import java.io.IOException;
@@ -181,6 +182,23 @@ class KvServerTest {
             assertThat(client.call(large)).isInstanceOf(Reply.Array.class);
         }
         Awaitility.await().until(() -> server.replies.usedBytes() == 0);
+    }
+
+    @Test
+    void queuedRequestsLeaveMemoryForPeers() {
+        RequestMemory.Share share = server.requests.new Share();
+        for (long bytes = 0; !server.requests.isFull(); bytes += 1024) {
+            share.set(bytes);
+        }
+        assertThat(server.requestBudget.usedBytes()).isGreaterThan(8 << 20);
+        assertThat(server.requestBudget.freeBytes(MemoryUse.INCOMING)).isGreaterThan(8 << 20);
+    }
+
+    @Test
+    void defaultMaxmemoryFitsBesideTheBudget() {
+        assertThat(MemoryLimitTicker.ofHeap(128 << 20, 32 << 20)).isEqualTo((64 << 20) / 3);
+        assertThat(MemoryLimitTicker.ofHeap(1024 << 20, 256 << 20)).isEqualTo(320 << 20);
+        assertThat(MemoryLimitTicker.ofHeap(1024 << 20, 512 << 20)).isEqualTo(240 << 20);
     }
 
     @Test

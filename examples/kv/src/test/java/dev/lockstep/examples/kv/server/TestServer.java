@@ -4,6 +4,7 @@ import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.KvStore;
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,10 +15,14 @@ final class TestServer implements AutoCloseable {
     static final int REPLY_BYTES = 64 * 1024 * 1024;
 
     final ManualClock clock = new ManualClock();
-    final KvStore store = new KvStore();
+    final KvStore store = new KvStore(256 << 20);
     final DirectGroup group = new DirectGroup(store, clock);
-    final RequestMemory requests = new RequestMemory(16 * 1024 * 1024);
-    final ReplyMemory replies = new ReplyMemory(REPLY_BYTES);
+    final MemoryBudget requestBudget = new MemoryBudget(32 << 20);
+    final RequestMemory requests = new RequestMemory(requestBudget);
+
+    /** Results may take 36 of the 64 parts of a budget. */
+    final ReplyMemory replies = new ReplyMemory(new MemoryBudget(REPLY_BYTES * 64L / 36));
+
     final KvServer server;
 
     TestServer() throws IOException {
