@@ -156,7 +156,11 @@ public final class FileSystemDisk implements Disk {
 
     @Override
     public List<String> list() throws IOException {
-        try (Stream<Path> files = descriptors.open(() -> Files.list(directory))) {
+        return descriptors.open(this::listNow);
+    }
+
+    private List<String> listNow() throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> String.valueOf(file.getFileName())).sorted().toList();
         }
     }

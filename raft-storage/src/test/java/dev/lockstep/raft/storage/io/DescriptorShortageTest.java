@@ -103,7 +103,7 @@ class DescriptorShortageTest {
             Thread thread = new Thread(task);
             thread.start();
             while (!task.isDone() && thread.getState() != Thread.State.TIMED_WAITING) {
-                Thread.yield();
+                Thread.onSpinWait();
             }
             for (FileChannel channel : held) {
                 channel.close();
