@@ -5,13 +5,16 @@ import dev.lockstep.raft.admin.api.ClusterNode;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -152,7 +155,8 @@ final class StatusCommand implements Callable<Integer> {
                         single ? "TERM" : "GROUPS",
                         "LAG",
                         "SAFE TO STOP",
-                        "ENDPOINT"),
+                        "ENDPOINT",
+                        "MEMORY"),
                 status.nodes().stream().<List<?>>map(node -> row(node, single)).toList());
         for (ClusterNode node : status.nodes()) {
             notes(node).forEach(note -> output.text(node.node() + ": " + note));
@@ -171,7 +175,24 @@ final class StatusCommand implements Callable<Integer> {
                 single ? term : Integer.toString(node.voterIn() + node.learnerIn()),
                 node.lagEntries(),
                 node.safeToStop() ? "yes" : "no",
-                Objects.requireNonNullElse(node.endpoint(), "-"));
+                Objects.requireNonNullElse(node.endpoint(), "-"),
+                memory(info == null ? null : info.memory()));
+    }
+
+    /** Describes the use of the budget, and names the largest use if it takes at least 1 MiB. */
+    static String memory(@Nullable MemoryInfo memory) {
+        if (memory == null) {
+            return "-";
+        }
+        return (memory.usedBytes() >> 20)
+                + "/"
+                + (memory.limitBytes() >> 20)
+                + " MiB"
+                + memory.bytesByUse().entrySet().stream()
+                        .max(Map.Entry.comparingByValue())
+                        .filter(use -> use.getValue() >= 1 << 20)
+                        .map(use -> " (" + use.getKey() + " " + (use.getValue() >> 20) + ")")
+                        .orElse("");
     }
 
     private static String role(ClusterNode node, @Nullable GroupInfo replica) {
@@ -191,18 +212,25 @@ final class StatusCommand implements Callable<Integer> {
         if (info == null) {
             return Stream.ofNullable(node.error()).toList();
         }
-        return Stream.concat(
-                        Stream.concat(
-                                info.problems().stream().limit(3), Stream.ofNullable(node.error())),
-                        info.faults().stream()
-                                .filter(FaultInfo::active)
-                                .map(
-                                        fault ->
-                                                fault.code()
-                                                        + ": "
-                                                        + fault.message()
-                                                        + " Remedy: "
-                                                        + fault.remedy()))
-                .toList();
+        return notes(info.problems(), node.error(), info.faults());
+    }
+
+    /** Omits a problem that only quotes a fault, because the fault is printed with its remedy. */
+    static List<String> notes(
+            List<String> problems, @Nullable String error, List<FaultInfo> faults) {
+        List<FaultInfo> active = faults.stream().filter(FaultInfo::active).toList();
+        Predicate<String> isNew =
+                note -> active.stream().noneMatch(fault -> note.contains(fault.message()));
+        List<String> notes = new ArrayList<>();
+        problems.stream().filter(isNew).limit(3).forEach(notes::add);
+        Stream.ofNullable(error).filter(isNew).forEach(notes::add);
+        active.forEach(fault -> notes.add(describe(fault)));
+        return notes;
+    }
+
+    private static String describe(FaultInfo fault) {
+        String others = fault.times() > 1 ? " and " + (fault.times() - 1) + " more" : "";
+        String where = fault.group() == null ? "" : "group " + fault.group() + others + ": ";
+        return where + fault.code() + ": " + fault.message() + " Remedy: " + fault.remedy();
     }
 }

@@ -59,7 +59,7 @@ class ClusterCommandsTest {
     @Test
     void membershipChangesAreSafeAndRepeatable() throws IOException {
         startThree("g");
-        run("status --wait").prints("healthy", "survives 1 more failure");
+        run("status --wait").prints("healthy", "survives 1 more failure", "MEMORY", " MiB");
         start("n4", "g");
         changesOnce("members add n4 --learner", "n4 is a learner");
         changesOnce("members promote n4", "n4 is a voter");

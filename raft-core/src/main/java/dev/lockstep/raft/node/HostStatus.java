@@ -8,8 +8,10 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.HostInspector;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param disk which writes the log accepts
  * @param diskFault why the disk is full or has failed, or {@code null} if it accepts entries
  * @param lastErrors the most recent errors, oldest first
+ * @param memory the use of the memory budget
  */
 public record HostStatus(
         HostIdentity identity,
@@ -38,7 +41,8 @@ public record HostStatus(
         Duration oldestUnsynced,
         Disk disk,
         @Nullable Fault diskFault,
-        List<RecentError> lastErrors) {
+        List<RecentError> lastErrors,
+        MemoryStatus memory) {
     /** The state of the log's disk. */
     public enum Disk {
         /** The log accepts all writes. */
@@ -62,7 +66,35 @@ public record HostStatus(
         lastErrors = List.copyOf(lastErrors);
     }
 
-    static HostStatus of(HostIdentity identity, HostInspector insight) {
+    /** Creates a status with an empty memory budget. */
+    public HostStatus(
+            HostIdentity identity,
+            int groups,
+            int led,
+            int stopped,
+            List<NodeId> connectedPeers,
+            int mailboxDepth,
+            int logQueueDepth,
+            Duration oldestUnsynced,
+            Disk disk,
+            @Nullable Fault diskFault,
+            List<RecentError> lastErrors) {
+        this(
+                identity,
+                groups,
+                led,
+                stopped,
+                connectedPeers,
+                mailboxDepth,
+                logQueueDepth,
+                oldestUnsynced,
+                disk,
+                diskFault,
+                lastErrors,
+                new MemoryStatus(0, Map.of()));
+    }
+
+    static HostStatus of(HostIdentity identity, HostInspector insight, MemoryBudget memory) {
         int led = 0;
         int stopped = 0;
         List<GroupHandle> groups = insight.groups();
@@ -82,7 +114,8 @@ public record HostStatus(
                 insight.oldestUnsynced(),
                 diskOf(insight),
                 insight.diskFault(),
-                insight.lastErrors());
+                insight.lastErrors(),
+                MemoryStatus.of(memory));
     }
 
     private static Disk diskOf(HostInspector insight) {

@@ -163,7 +163,7 @@ public final class RaftHost implements AutoCloseable {
 
     /** Returns this host's current status. Does not block, but visits every group. */
     public HostStatus status() {
-        return HostStatus.of(runtime.identity(), runtime.inspector());
+        return HostStatus.of(runtime.identity(), runtime.inspector(), memory());
     }
 
     /** Checks liveness and readiness. Equivalent to {@link #health(long) health(10_000)}. */

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param faults up to 50 faults, active ones first
  * @param snapshotTransfers up to 50 snapshots that it is receiving
  * @param elections up to 50 recent elections, newest first
+ * @param memory the use of its memory budget; absent if it runs a release without one
  */
 public record NodeInfo(
         String cluster,
@@ -41,4 +42,45 @@ public record NodeInfo(
         Activity activity,
         List<FaultInfo> faults,
         List<TransferInfo> snapshotTransfers,
-        List<Election> elections) {}
+        List<Election> elections,
+        @Nullable MemoryInfo memory) {
+    /** Creates a report without a memory budget. */
+    public NodeInfo(
+            String cluster,
+            String node,
+            long boot,
+            boolean live,
+            boolean ready,
+            List<String> problems,
+            boolean draining,
+            String disk,
+            int groups,
+            int leading,
+            int halted,
+            @Nullable GroupInfo onlyGroup,
+            List<String> connectedPeers,
+            Activity activity,
+            List<FaultInfo> faults,
+            List<TransferInfo> snapshotTransfers,
+            List<Election> elections) {
+        this(
+                cluster,
+                node,
+                boot,
+                live,
+                ready,
+                problems,
+                draining,
+                disk,
+                groups,
+                leading,
+                halted,
+                onlyGroup,
+                connectedPeers,
+                activity,
+                faults,
+                snapshotTransfers,
+                elections,
+                null);
+    }
+}

@@ -4,6 +4,7 @@ import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
+import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.PeerInfo;
 import dev.lockstep.raft.admin.api.TransferInfo;
 import dev.lockstep.raft.model.Configuration;
@@ -17,8 +18,12 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.MemoryStatus;
 import dev.lockstep.raft.spi.Clock;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Converts the host's status types to the API's. */
@@ -136,6 +141,13 @@ public final class Descriptions {
                 true,
                 Clock.SYSTEM.wallMillis(),
                 groups);
+    }
+
+    static MemoryInfo memory(MemoryStatus memory) {
+        Map<String, Long> byUse = new LinkedHashMap<>();
+        memory.bytesByUse()
+                .forEach((use, bytes) -> byUse.put(use.name().toLowerCase(Locale.ROOT), bytes));
+        return new MemoryInfo(memory.limitBytes(), memory.usedBytes(), byUse);
     }
 
     static FaultInfo pastFault(RecentError error) {

@@ -221,7 +221,8 @@ public final class NodeReporter {
                 recorder.activity(),
                 faults(status, reports),
                 downloads,
-                recorder.elections());
+                recorder.elections(),
+                Descriptions.memory(status.memory()));
     }
 
     /** Lists each active code once, because thousands of groups may have the same fault. */

@@ -7,7 +7,8 @@
  *   lagEntries: number, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
- *   snapshotTransfers: TransferInfo[]}} NodeInfo
+ *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo}} NodeInfo
+ * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>}} MemoryInfo
  * @typedef {{committedPerSecond: number, commitP50Millis?: number, commitP99Millis?: number}} Activity
  * @typedef {{atMillis: number, group: string, term: number, leader: string, previousLeader?: string}} Election
  * @typedef {{code: string, group?: string, message: string, remedy: string, active: boolean, atMillis: number,

@@ -1,6 +1,6 @@
 // The cluster's verdict and the table of nodes.
 import { badge, html, note, notice, show, table } from './dom.js';
-import { UNKNOWN, count, nodeLink, plural, roleBadge, words } from './format.js';
+import { UNKNOWN, bytes, count, nodeLink, plural, roleBadge, words } from './format.js';
 
 /** @typedef {import('./api.js').ClusterInfo} ClusterInfo */
 /** @typedef {import('./api.js').ClusterNode} ClusterNode */
@@ -18,6 +18,7 @@ export function showNodes(cluster) {
     ['Term', node => count(node.info?.onlyGroup?.term), 'number'],
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
     ['Lag (entries)', node => count(node.lagEntries), 'number'],
+    ['Memory', memory, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
     ['Notes', node => note(node.error || node.info?.problems.join('; ') || node.reason)],
   ]));
@@ -42,6 +43,17 @@ function state({ state, error, info }) {
   if (info.draining) return ['plain', 'Draining'];
   if (!info.ready) return ['warn', 'Not ready'];
   return error ? ['warn', 'Degraded'] : ['good', 'Ready'];
+}
+
+/**
+ * Shows the use of the budget, and each use in a tooltip.
+ * @param {ClusterNode} node
+ */
+function memory({ info }) {
+  if (!info?.memory) return UNKNOWN;
+  const { usedBytes, limitBytes, bytesByUse } = info.memory;
+  const title = Object.entries(bytesByUse).map(([use, value]) => `${use}: ${bytes(value)}`).join('\n');
+  return html('span', { title }, `${bytes(usedBytes)} of ${bytes(limitBytes)}`);
 }
 
 /** @param {ClusterNode} node */

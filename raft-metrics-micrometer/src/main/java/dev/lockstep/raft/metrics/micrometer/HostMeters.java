@@ -4,9 +4,12 @@ import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.HostStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.Timer;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.ToLongFunction;
@@ -96,6 +99,20 @@ final class HostMeters {
                 "Largest distance between a group's log time and this host's wall clock",
                 () -> largestClockOffsetMillis(host) / 1e3);
         sums(host);
+        memory(host.memory());
+    }
+
+    private void memory(MemoryBudget budget) {
+        registered.gauge(
+                "lockstep.memory.limit.bytes", "Size of the memory budget", budget::limitBytes);
+        for (MemoryUse use : MemoryUse.values()) {
+            registered.gauge(
+                    "lockstep.memory.used.bytes",
+                    "Memory charged to the budget",
+                    () -> budget.usedBytes(use),
+                    "use",
+                    use.name().toLowerCase(Locale.ROOT));
+        }
     }
 
     private static long largestClockOffsetMillis(RaftHost host) {

@@ -84,12 +84,12 @@ final class Registered {
     }
 
     /** Holds the supplier strongly, because it would otherwise be garbage collected. */
-    void gauge(String name, String description, Supplier<Number> value) {
+    void gauge(String name, String description, Supplier<Number> value, String... extraTags) {
         Gauge unused =
                 track(
                         Gauge.builder(name, value)
                                 .description(description)
-                                .tags(tags)
+                                .tags(tags.and(extraTags))
                                 .strongReference(true)
                                 .register(registry));
     }

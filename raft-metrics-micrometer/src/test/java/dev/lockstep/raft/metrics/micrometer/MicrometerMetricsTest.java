@@ -13,6 +13,8 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -208,6 +210,16 @@ class MicrometerMetricsTest {
         await().until(() -> gauge(here, "lockstep.proposals.pending") == 0);
         await().until(() -> gauge(here, "lockstep.pending.bytes") == 0);
         await().until(() -> gauge(here, "lockstep.log.queue") == 0);
+        MemoryBudget budget = hosts.get(leader).memory();
+        try (MemoryBudget.Account account = budget.account(MemoryUse.EVENTS)) {
+            account.charge(1 << 20);
+            assertThat(gauge(here, "lockstep.memory.limit.bytes"))
+                    .isEqualTo((double) budget.limitBytes());
+            assertThat(here.get("lockstep.memory.used.bytes").tag("use", "events").gauge().value())
+                    .isGreaterThanOrEqualTo(1 << 20);
+            assertThat(hosts.get(leader).status().memory().bytesByUse().get(MemoryUse.EVENTS))
+                    .isGreaterThanOrEqualTo(1 << 20);
+        }
         await().until(() -> gauge(here, "lockstep.log.unsynced.seconds") == 0);
 
         groups.get(leader).snapshot().get(30, TimeUnit.SECONDS);

@@ -1,0 +1,12 @@
+package dev.lockstep.raft.admin.api;
+
+import java.util.Map;
+
+/**
+ * A node's memory budget.
+ *
+ * @param limitBytes the size of the budget
+ * @param usedBytes the total of all uses
+ * @param bytesByUse the bytes of each use, such as {@code requests} or {@code cache}
+ */
+public record MemoryInfo(long limitBytes, long usedBytes, Map<String, Long> bytesByUse) {}
