@@ -15,8 +15,8 @@ final class MemoryShortage {
     private MemoryShortage() {}
 
     static void impose(MemoryBudget budget, SeededRandom random) {
-        // The cache has no reserve, so this takes the half that all uses share.
-        budget.account(MemoryUse.CACHE).charge(budget.limitBytes() / 2);
+        // The first use takes its reserve and the half that all uses share.
+        budget.account(MemoryUse.EVENTS).charge(budget.freeBytes(MemoryUse.EVENTS));
         for (MemoryUse use : MemoryUse.values()) {
             long bytes = budget.freeBytes(use) - random.pick(FREE_BYTES);
             budget.account(use).charge(Math.max(0, bytes));

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.AutopilotOptions;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.testkit.check.SafetyChecker;
 import dev.lockstep.raft.testkit.net.MessageCodec;
@@ -112,7 +113,9 @@ final class SimulatedCluster {
     }
 
     RaftHost.Builder hostBuilder() {
-        RaftHost.Builder builder = RaftHost.builder().memoryBytes(SimulatedProcess.MEMORY_BYTES);
+        long memoryBytes =
+                shortOfMemory ? MemoryBudget.MIN_LIMIT_BYTES : SimulatedProcess.MEMORY_BYTES;
+        RaftHost.Builder builder = RaftHost.builder().memoryBytes(memoryBytes);
         return autopilot == null ? builder : builder.autopilot(autopilot);
     }
 
