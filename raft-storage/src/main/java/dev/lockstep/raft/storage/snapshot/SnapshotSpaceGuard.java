@@ -52,12 +52,19 @@ public final class SnapshotSpaceGuard {
     }
 
     /**
-     * Wraps the output of a snapshot of unknown size with periodic checks.
+     * Wraps the output of a snapshot of unknown size with periodic checks. They reserve nothing if
+     * a segment does not fit anyway or the log is at its limit.
      *
      * @param lastBytes the previous snapshot's size, used as an estimate, or 0 if there is none
      */
     OutputStream watch(String snapshot, long lastBytes, OutputStream out) throws IOException {
-        boolean fits = lastBytes > 0 && lastBytes <= disk.usableBytes();
+        long usable = disk.usableBytes();
+        boolean fits = lastBytes > 0 && lastBytes <= usable;
+        // Never more than half, or a small snapshot would be refused on a disk with space for it.
+        long reserve =
+                fits || usable < segmentBytes
+                        ? 0
+                        : Math.min(KEPT_SEGMENTS * segmentBytes, usable / 2);
         return new OutputStream() {
             private long unchecked;
 
@@ -71,17 +78,11 @@ public final class SnapshotSpaceGuard {
                 unchecked += count;
                 if (unchecked > checkIntervalBytes) {
                     unchecked = 0;
-                    check(snapshot, count, fits ? 0 : neededByLog());
+                    check(snapshot, count, logIsFull.getAsBoolean() ? 0 : reserve);
                 }
                 out.write(bytes, from, count);
             }
         };
-    }
-
-    /** Reserves nothing if a segment does not fit anyway or the log is at its limit. */
-    private long neededByLog() throws IOException {
-        boolean needsSome = disk.usableBytes() >= segmentBytes && !logIsFull.getAsBoolean();
-        return needsSome ? KEPT_SEGMENTS * segmentBytes : 0;
     }
 
     private void check(String snapshot, long left, long kept) throws IOException {

@@ -112,6 +112,15 @@ class SnapshotSpaceGuardTest {
         assertThat(write(10_000).bytes()).isGreaterThan(10_000);
     }
 
+    @Test
+    void firstSnapshotNeedsOnlyTwiceItsSize() throws IOException {
+        capacity = KEPT - 1;
+        assertThat(write(KEPT / 3).bytes()).isGreaterThan(KEPT / 3);
+        files.delete(GROUP, POSITION);
+        assertThatThrownBy(() -> write(KEPT * 3 / 4)).hasMessageContaining("the log needs");
+        assertThat(disk.list()).isEmpty();
+    }
+
     /** Else the log would take that room, since nothing is cut, and then there is none for it. */
     @Test
     void oneThatFitsAsTheLastOneDidMayTakeTheLogsSpace() throws IOException {
