@@ -121,10 +121,48 @@ class JvmErrorTest {
             RaftGroup group = ready(host, new SumMachine());
 
             assertThat(failureOf(retry(group, Payload.wrap(new byte[16 << 20]))))
-                    .hasMessageContaining("retried recursively");
+                    .hasCauseInstanceOf(StackOverflowError.class);
             assertThat(get(group.propose(ONE))).isEqualTo(ONE);
         }
     }
+
+    @Test
+    void overflowOfTheCallersOwnStackDoesNotStopTheHost() throws Exception {
+        try (RaftHost host = builder().start()) {
+            RaftGroup group = ready(host, new SumMachine());
+            RaftSession session = get(group.openSession());
+            List<Runnable> calls =
+                    List.of(
+                            () -> failureIgnored(group.read(Payload.EMPTY)),
+                            () -> failureIgnored(group.propose(ONE)),
+                            () -> failureIgnored(session.propose(ONE)),
+                            () -> failureIgnored(group.report()),
+                            () -> failureIgnored(group.snapshot()),
+                            () -> failureIgnored(host.balanceLeaders()),
+                            () -> host.advertise("key", "value"),
+                            () -> host.open("other", new SumMachine()),
+                            () -> host.group("other").close());
+            for (Runnable call : calls) {
+                Thread caller = new Thread(null, () -> atEveryDepth(call), "caller", 256 << 10);
+                caller.start();
+                caller.join();
+                assertThat(failureOf(group.propose(ONE))).isNull();
+            }
+            assertThat(host.health().isLive()).isTrue();
+        }
+    }
+
+    /** Exhausts the stack, then tries the call with one frame more to spare until it returns. */
+    @SuppressWarnings("InfiniteRecursion")
+    private static void atEveryDepth(Runnable call) {
+        try {
+            atEveryDepth(call);
+        } catch (StackOverflowError e) {
+            call.run();
+        }
+    }
+
+    private static void failureIgnored(CompletableFuture<?> unused) {}
 
     private static CompletableFuture<Payload> retry(RaftGroup group, Payload command) {
         return group.propose(command).exceptionallyCompose(cause -> retry(group, command));

@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.spi.EventLoop;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +14,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailStop {
     private final OpenCalls calls = new OpenCalls();
-    private final RecursionLimit recursion = new RecursionLimit();
     private volatile @Nullable Throwable cause;
     private volatile Runnable onFailure = () -> {};
 
     static {
         JvmErrors.preload();
+        StackReserve.check(); // a class that overflows the stack while it initializes is lost
+        boolean unused = isNested(new StackOverflowError());
     }
 
     /** Returns the calls that must be failed if the host stops. */
@@ -66,11 +66,21 @@ public final class FailStop {
         return error == null ? null : HostFailure.of(error);
     }
 
-    /** Runs a call on the application's thread. A JVM error stops the host and is rethrown. */
+    /**
+     * Runs a call on the application's thread. A JVM error stops the host and is rethrown. A caller
+     * that is nearly out of stack gets its {@link StackOverflowError} before the call starts, which
+     * does not affect the host.
+     */
     public <T> T call(Supplier<T> call) {
-        T result;
         try {
-            result = call.get();
+            StackReserve.check();
+        } catch (StackOverflowError e) {
+            if (!isNested(e)) {
+                throw e;
+            }
+        }
+        try {
+            return call.get();
         } catch (VirtualMachineError | LinkageError e) {
             // Not through fail(): the stack may be too full for a method call.
             if (cause == null) {
@@ -79,10 +89,18 @@ public final class FailStop {
             }
             throw e;
         }
-        if (result instanceof CompletableFuture<?> future && future.isCompletedExceptionally()) {
-            recursion.rejected();
+    }
+
+    /** Returns whether the error arose in a call within a call, which the outer reserve covers. */
+    private static boolean isNested(StackOverflowError error) {
+        int calls = 0;
+        for (StackTraceElement frame : error.getStackTrace()) {
+            if (frame.getClassName().equals(FailStop.class.getName())
+                    && frame.getMethodName().equals("call")) {
+                calls++;
+            }
         }
-        return result;
+        return calls > 1;
     }
 
     /** Like {@link #call}, for a call without a result. */
