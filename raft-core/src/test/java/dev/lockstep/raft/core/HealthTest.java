@@ -112,7 +112,7 @@ class HealthTest {
     }
 
     @Test
-    void aLeaderThatMakesProgressThoughSlowlyStays() {
+    void slowLeaderStaysWhileItsFollowersAreAsSlow() {
         CoreProbe leader = CoreProbe.settledLeader(3, 5);
         leader.syncAll();
         for (int i = 0; i < 30; i++) {
@@ -121,7 +121,7 @@ class HealthTest {
         for (int i = 0; i < 30; i++) {
             beats(leader, 5, healthy(), healthy());
             leader.sync();
-            leader.receive(3, new AppendAccepted(5, leader.core.last().index()));
+            leader.receive(3, new AppendAccepted(5, i + 2));
         }
         assertThat(leader.sent(TimeoutNow.class)).isEmpty();
     }
@@ -150,7 +150,11 @@ class HealthTest {
         assertThat(probe.hardState()).isEqualTo(leader.core.hardState());
         assertThat(probe.entries()).isEmpty();
         beats(leader, 12, healthy(), healthy());
-        assertThat(leader.sent(TimeoutNow.class)).as("the probe hangs").hasSize(1);
+        assertThat(leader.sent(TimeoutNow.class)).as("all disks may be slow").isEmpty();
+        assertThat(leader.core.last().index()).as("one entry tests them").isEqualTo(2);
+        leader.receive(3, new AppendAccepted(5, 2));
+        beats(leader, 1, healthy(), healthy());
+        assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
     }
 
     @Test

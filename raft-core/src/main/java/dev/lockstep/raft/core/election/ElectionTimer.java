@@ -1,7 +1,9 @@
 package dev.lockstep.raft.core.election;
 
 import dev.lockstep.raft.core.log.DurabilityTracker;
+import dev.lockstep.raft.core.state.ElectionBackoff;
 import dev.lockstep.raft.core.state.Environment;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A randomized election timer. Each restart draws between one and two election timeouts, so split
@@ -15,6 +17,9 @@ public final class ElectionTimer {
     private final DurabilityTracker disk;
     private long deadlineNanos;
 
+    /** Set while the timer waits for the result of an election. */
+    private @Nullable ElectionBackoff backoff;
+
     public ElectionTimer(Environment env, DurabilityTracker disk) {
         this.env = env;
         this.disk = disk;
@@ -26,18 +31,27 @@ public final class ElectionTimer {
         // A replica with a full disk can lead, but would refuse all proposals.
         int priority = disk.isFull() ? 0 : env.options().electionPriority();
         long last = timeout * (HIGHEST_PRIORITY - priority);
-        deadlineNanos =
-                env.now() + timeout + env.random().nextLong(timeout) + last / HIGHEST_PRIORITY;
+        expireIn(timeout + env.random().nextLong(timeout) + last / HIGHEST_PRIORITY);
+    }
+
+    /** Adds the backoff, which may still grow, until the timer is next set. */
+    public void extendBy(ElectionBackoff delay) {
+        backoff = delay;
+    }
+
+    private void expireIn(long nanos) {
+        deadlineNanos = env.now() + nanos;
+        backoff = null;
     }
 
     /** Expires within a heartbeat interval. Used when no other leader can exist. */
     public void expedite() {
-        deadlineNanos = env.now() + env.random().nextLong(env.heartbeatNanos());
+        expireIn(env.random().nextLong(env.heartbeatNanos()));
     }
 
     /** Expires within one election timeout. Used when other followers may also campaign now. */
     public void restartSoon() {
-        deadlineNanos = env.now() + env.random().nextLong(env.electionTimeoutNanos());
+        expireIn(env.random().nextLong(env.electionTimeoutNanos()));
     }
 
     /** Expires a short random delay after the given time. */
@@ -47,6 +61,6 @@ public final class ElectionTimer {
     }
 
     public long deadlineNanos() {
-        return deadlineNanos;
+        return backoff == null ? deadlineNanos : deadlineNanos + backoff.delayNanos();
     }
 }

@@ -9,16 +9,23 @@ import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a leader transfers leadership on its own: when its disk or state machine is stalled,
- * when its host is drained, or when a voter has a higher priority. The target must be responsive,
- * up to date and able to serve, so load that slows all replicas causes no transfer.
+ * when its disk is persistently much slower than a voter's, when its host is drained, or when a
+ * voter has a higher priority. The target must be responsive, up to date and able to serve, so load
+ * that slows all replicas causes no transfer.
  */
 public final class LeaderTransferPolicy {
     /** The request id of automatic transfers. */
     public static final long AUTOMATIC_ID = -1;
+
+    /** On equal disks a write takes one sync or, if it just missed one, two. */
+    private static final int ALIKE_RATIO = 2;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final Environment env;
     private final Health health;
@@ -43,22 +50,47 @@ public final class LeaderTransferPolicy {
     /** Returns the follower that should lead instead, or null. Called at each heartbeat. */
     public @Nullable Progress successor() {
         long timeout = env.electionTimeoutNanos();
-        long stalled = health.stalledNanos();
+        boolean stalled = health.stalledNanos() >= timeout;
+        boolean leaving = stalled || health.isDraining();
         Progress better = null;
-        boolean leaving = stalled >= timeout || health.isDraining();
-        if (leaving && env.now() - nextStallTransferNanos >= 0) {
-            better = healthiest(Integer.MIN_VALUE, stalled >= timeout);
-            if (better == null && stalled >= timeout) {
-                better = drainedSuccessor();
+        if ((leaving || health.disk.isSlow()) && env.now() - nextStallTransferNanos >= 0) {
+            if (stalled) {
+                better = best(this::relievesStall);
+                better = better == null ? drainedSuccessor() : better;
+            } else {
+                better = best(each -> keepsUp(each) && (leaving || isMuchFaster(each)));
             }
             nextStallTransferNanos =
                     better == null ? nextStallTransferNanos : env.now() + 2 * timeout;
-        } else if (!leaving && env.now() - nextPriorityTransferNanos >= 0) {
-            better = healthiest(env.options().electionPriority(), false);
+        }
+        if (better == null && !leaving && env.now() - nextPriorityTransferNanos >= 0) {
+            int own = env.options().electionPriority();
+            better = best(each -> each.priority() > own && keepsUp(each) && !isSlower(each));
             nextPriorityTransferNanos =
                     better == null ? nextPriorityTransferNanos : env.now() + 4 * timeout;
         }
         return better;
+    }
+
+    /**
+     * Returns whether a stalled leader needs an entry to compare the disks. In an idle group, all
+     * of them may have become slow unnoticed.
+     */
+    public boolean needsTestEntry() {
+        long stalled = health.stalledNanos();
+        if (stalled < env.electionTimeoutNanos()) {
+            return false;
+        }
+        for (Progress follower : followers) {
+            if (followers.canLead(follower)
+                    && successors.isReady(follower)
+                    && follower.match() >= commits.committed()
+                    && wasFaster(follower)
+                    && !relievesStall(follower)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
@@ -70,6 +102,7 @@ public final class LeaderTransferPolicy {
         for (Progress follower : followers) {
             if (followers.canLead(follower)
                     && keepsUp(follower)
+                    && !isSlower(follower)
                     && successors.canServe(follower)
                     && follower.priority() == env.options().electionPriority()) {
                 found.add(follower.replica.node());
@@ -81,10 +114,7 @@ public final class LeaderTransferPolicy {
     /** A drained leader is better than a stalled one. */
     private @Nullable Progress drainedSuccessor() {
         Progress best = successors.best(null);
-        return best != null
-                        && best.isDrained()
-                        && successors.isReady(best)
-                        && best.match() >= commits.committed()
+        return best != null && best.isDrained() && successors.isReady(best) && relievesStall(best)
                 ? best
                 : null;
     }
@@ -95,21 +125,48 @@ public final class LeaderTransferPolicy {
     }
 
     /**
-     * Returns the best eligible follower above the given priority, or null.
-     *
-     * @param atOnce whether it must already have all committed entries, because a stalled leader
-     *     cannot bring it up to date
+     * A stalled leader cannot bring a follower up to date. If it only waits for a write, the
+     * follower must have completed one meanwhile, and faster.
      */
-    private @Nullable Progress healthiest(int abovePriority, boolean atOnce) {
+    private boolean relievesStall(Progress follower) {
+        long stalledSince = env.now() - health.stalledNanos();
+        return follower.match() >= commits.committed()
+                && (health.acknowledgedStallNanos() >= env.electionTimeoutNanos()
+                        || (follower.latency.isMeasuredSince(stalledSince) && wasFaster(follower)));
+    }
+
+    private boolean wasFaster(Progress follower) {
+        return health.stalledNanos() > ALIKE_RATIO * follower.latency.highNanos(env.now());
+    }
+
+    /** Needs a recent write: an idle follower's disk may have become slow too. */
+    private boolean isMuchFaster(Progress follower) {
+        return follower.latency.isMeasuredSince(env.now() - 2 * env.electionTimeoutNanos())
+                && 2 * ALIKE_RATIO * latencyNanos(follower) <= health.disk.latencyNanos();
+    }
+
+    /**
+     * Returns whether the follower might hand leadership back because of its disk. It must report a
+     * delay itself, because the measured latency cannot tell a slow disk from a distant host.
+     */
+    private boolean isSlower(Progress follower) {
+        return follower.stalledMillis() >= env.options().electionTimeout().toMillis() / 5
+                && latencyNanos(follower) > ALIKE_RATIO * health.disk.latencyNanos();
+    }
+
+    private long latencyNanos(Progress follower) {
+        return Math.max(
+                follower.latency.highNanos(env.now()), follower.stalledMillis() * NANOS_PER_MILLI);
+    }
+
+    /** Returns the best follower that can lead and meets the condition, or null. */
+    private @Nullable Progress best(Predicate<Progress> condition) {
         Progress best = null;
         for (Progress follower : followers) {
             boolean fit =
                     followers.canLead(follower)
-                            && (atOnce
-                                    ? follower.match() >= commits.committed()
-                                    : keepsUp(follower))
                             && successors.canServe(follower)
-                            && follower.priority() > abovePriority;
+                            && condition.test(follower);
             if (fit && (best == null || follower.isBetterThan(best))) {
                 best = follower;
             }

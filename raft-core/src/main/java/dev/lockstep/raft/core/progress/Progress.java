@@ -1,6 +1,7 @@
 package dev.lockstep.raft.core.progress;
 
 import dev.lockstep.raft.core.state.Health;
+import dev.lockstep.raft.core.state.WriteLatency;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
@@ -49,6 +50,9 @@ public final class Progress {
     private long waitingSinceNanos;
 
     private final RetransmissionTimeout retransmission = new RetransmissionTimeout();
+
+    /** The time from first sending an entry to its acknowledgement, including the network. */
+    public final WriteLatency latency = new WriteLatency();
 
     private long heardNanos;
 
@@ -256,6 +260,9 @@ public final class Progress {
             waitingSinceNanos = nowNanos;
             retransmission.sent(nowNanos);
         }
+        if (!entries.isEmpty()) {
+            latency.started(next + entries.size() - 1, nowNanos);
+        }
         if (probing) {
             probeSent = true;
             return;
@@ -302,6 +309,7 @@ public final class Progress {
         tryAgain();
         offers = index > match ? 0 : offers;
         match = Math.max(match, index);
+        latency.completed(match, nowNanos);
         fetching = match >= fetching ? 0 : fetching;
         next = Math.max(next, match + 1);
         while (!window.isEmpty() && window.peekFirst().last() <= match) {
@@ -354,6 +362,7 @@ public final class Progress {
     public void connected() {
         probeAgain();
         retransmission.reset();
+        latency.reset();
     }
 
     /** Probes again, because messages in flight may be lost. */

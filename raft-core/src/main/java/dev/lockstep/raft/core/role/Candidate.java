@@ -104,6 +104,8 @@ public final class Candidate extends RoleState {
             tally.record(state.env.self(), true);
             conclude();
         } else {
+            state.health.elections.voted(false);
+            timer.extendBy(state.health.elections);
             // The request waits until term, vote and log are durable. Otherwise a restarted replica
             // could campaign again in this term with a shorter log and count a vote given to the
             // longer one. Its own vote also counts only once it is durable.
@@ -113,6 +115,7 @@ public final class Candidate extends RoleState {
 
     @Override
     public void onDurable() {
+        state.health.elections.persisted(state.terms.isDurable());
         if (!preVote && state.terms.isDurable()) {
             tally.record(state.env.self(), true);
             conclude();
@@ -149,6 +152,7 @@ public final class Candidate extends RoleState {
         if (message instanceof PreVoteReply reply) {
             onPreVoteReply(from, reply);
         } else if (message instanceof VoteReply reply) {
+            state.health.elections.voteArrived();
             if (!preVote) {
                 tally.record(from, reply.granted());
                 conclude();
@@ -184,6 +188,7 @@ public final class Candidate extends RoleState {
         switch (tally.result()) {
             case WON -> {
                 if (!preVote) {
+                    state.health.elections.leaderElected();
                     roles.become(new Leader(state, roles));
                 } else if (state.promises.isActive()) {
                     // a lease promise also forbids voting for oneself

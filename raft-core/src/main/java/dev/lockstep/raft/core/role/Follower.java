@@ -234,7 +234,9 @@ public final class Follower extends RoleState {
     @Override
     public void onVoteGranted() {
         earlyCampaignNanos = Environment.NO_DEADLINE; // after a split vote, the candidates retry
+        state.health.elections.voted(state.terms.isDurable());
         timer.restart();
+        timer.extendBy(state.health.elections);
     }
 
     @Override
@@ -404,8 +406,13 @@ public final class Follower extends RoleState {
     }
 
     @Override
+    public void onDurable() {
+        state.health.elections.persisted(state.terms.isDurable());
+    }
+
+    @Override
     public boolean awaitsDisk() {
-        return false;
+        return state.health.elections.awaitsDisk();
     }
 
     private void hear(ReplicaId from) {
@@ -414,6 +421,7 @@ public final class Follower extends RoleState {
         }
         yielded = false;
         if (state.knownLeader.heard(from)) {
+            state.health.elections.leaderElected();
             timer.restart();
             earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
         }

@@ -137,8 +137,12 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     public void onEnter() {
         // Entries of earlier terms commit only with an entry of this term (§3.6.2), and reads must
         // wait for that commit (§6.4).
-        append(EntryKind.NO_OP, Payload.EMPTY);
+        appendNoOp();
         nextHeartbeatNanos = state.env.now() + state.env.heartbeatNanos();
+    }
+
+    private void appendNoOp() {
+        append(EntryKind.NO_OP, Payload.EMPTY);
     }
 
     @Override
@@ -244,6 +248,10 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             Progress successor = transferPolicy.successor();
             if (successor != null) {
                 onTransfer(LeaderTransferPolicy.AUTOMATIC_ID, successor.replica.node());
+            } else if (uncommittedBytes == 0
+                    && !defersProposals()
+                    && transferPolicy.needsTestEntry()) {
+                appendNoOp();
             }
         }
         // No probe during a quiescence request: the heartbeats would wake followers that agreed.

@@ -24,17 +24,21 @@ public final class Health {
 
     private boolean draining;
 
-    public final StallTimer disk = new StallTimer();
+    public final DiskMonitor disk;
     public final StallTimer machine = new StallTimer();
 
     /** Adds to the stall reported to the leader, but never makes a leader hand over. */
     public final Readiness readiness;
+
+    public final ElectionBackoff elections;
 
     private final Environment env;
 
     public Health(Environment env) {
         this.env = env;
         this.readiness = new Readiness(env);
+        this.disk = new DiskMonitor(env);
+        this.elections = new ElectionBackoff(env);
     }
 
     /** Reports a stall for a while after a failure to replace a lost snapshot. */
@@ -67,7 +71,7 @@ public final class Health {
     }
 
     public long stalledNanos() {
-        return Math.max(disk.nanos(env.now()), acknowledgedStallNanos());
+        return Math.max(disk.stall.nanos(env.now()), acknowledgedStallNanos());
     }
 
     /**
@@ -75,11 +79,15 @@ public final class Health {
      * responds.
      */
     public long acknowledgedStallMillis() {
-        return reported(
-                Math.max(acknowledgedStallNanos(), readiness.delayNanos()) / NANOS_PER_MILLI);
+        return reported(Math.max(acknowledgedStallNanos(), delayNanos()) / NANOS_PER_MILLI);
     }
 
-    private long acknowledgedStallNanos() {
+    private long delayNanos() {
+        return Math.max(readiness.delayNanos(), disk.reportedNanos());
+    }
+
+    /** Returns the stall that has another cause than a write in progress. */
+    public long acknowledgedStallNanos() {
         long full =
                 fullSinceNanos == NOT_FULL
                         ? 0
@@ -90,15 +98,15 @@ public final class Health {
 
     /** Returns whether disk and state machine have no pending work and the disk is not full. */
     public boolean isIdle() {
-        return disk.isIdle() && machine.isIdle() && fullSinceNanos == NOT_FULL;
+        return disk.stall.isIdle() && machine.isIdle() && fullSinceNanos == NOT_FULL;
     }
 
     public long stalledMillis() {
-        return Math.max(stalledNanos(), readiness.delayNanos()) / NANOS_PER_MILLI;
+        return Math.max(stalledNanos(), delayNanos()) / NANOS_PER_MILLI;
     }
 
     /** Returns whether the disk has been idle for so long that it should be probed. */
     public boolean needsDiskProbe() {
-        return disk.idleNanos(env.now()) >= 2 * env.electionTimeoutNanos();
+        return disk.stall.idleNanos(env.now()) >= 2 * env.electionTimeoutNanos();
     }
 }

@@ -33,6 +33,9 @@ public final class AutopilotDriver implements RaftListener {
     /** The deadline of a change. It is short so that an outdated decision is not retried. */
     private static final int CHANGE_INTERVALS = 3;
 
+    /** Longer than the one election timeout that a member reports for work of unknown length. */
+    private static final int HUNG_INTERVALS = 2;
+
     private final Replica replica;
     private final RaftCore core;
     private final AutopilotPolicy policy;
@@ -41,6 +44,7 @@ public final class AutopilotDriver implements RaftListener {
     private long sampledNanos;
     private long sampledCommit;
     private List<ReplicaId> sampledQuiescent = List.of();
+    private List<PeerProgress> sampledStalled = List.of();
 
     private AutopilotDriver(Replica replica, AutopilotRules rules) {
         this.replica = replica;
@@ -91,6 +95,7 @@ public final class AutopilotDriver implements RaftListener {
     @Override
     public void leadershipTaken(GroupId group, long term) {
         sampledQuiescent = List.of();
+        sampledStalled = List.of();
         startInterval(term, replica.host.clock().nanoTime());
     }
 
@@ -122,6 +127,7 @@ public final class AutopilotDriver implements RaftListener {
         boolean paused = now - sampledNanos > 2 * intervalNanos;
         sampledQuiescent =
                 peers.stream().map(PeerProgress::replica).filter(this::isQuiescent).toList();
+        sampledStalled = peers.stream().filter(this::isStalled).toList();
         startInterval(term, now);
         policy.observe(
                 configuration.membership(),
@@ -141,7 +147,7 @@ public final class AutopilotDriver implements RaftListener {
         boolean reconnected = hosts.hasConnectedSince(member.node(), sampledNanos);
         boolean quiescent = isQuiescent(member) || sampledQuiescent.contains(member);
         boolean responded =
-                peer.silentNanos() <= now - sampledNanos
+                (peer.silentNanos() <= now - sampledNanos && !isHung(peer))
                         || (quiescent && (connected || reconnected));
         boolean current =
                 peer.match() >= sampledCommit
@@ -151,6 +157,25 @@ public final class AutopilotDriver implements RaftListener {
                 responded,
                 responded && connected && !reconnected && current,
                 core.nonMemberOn(member.node(), now - ANNOUNCEMENT_INTERVALS * intervalNanos));
+    }
+
+    /**
+     * A member whose disk hangs still answers heartbeats, but adds nothing to a quorum. One that is
+     * only slow acknowledges an entry now and then.
+     */
+    private boolean isHung(PeerProgress peer) {
+        return isStalled(peer)
+                && sampledStalled.stream()
+                        .anyMatch(
+                                before ->
+                                        before.replica().equals(peer.replica())
+                                                && before.match() == peer.match());
+    }
+
+    private boolean isStalled(PeerProgress peer) {
+        return peer.lagEntries() > 0
+                && peer.stalledMillis()
+                        >= HUNG_INTERVALS * replica.options.electionTimeout().toMillis();
     }
 
     private boolean isQuiescent(ReplicaId member) {

@@ -1,0 +1,98 @@
+package dev.lockstep.raft.core.state;
+
+/**
+ * Times this replica's writes, to detect a disk that is stalled or persistently slow. It judges by
+ * latency and not by backlog, which backpressure keeps short.
+ */
+public final class DiskMonitor {
+    /** Writes must have been slow for this many election timeouts, and this many samples. */
+    private static final int PERSISTENCE = 5;
+
+    /**
+     * The election timeouts for which a slow disk is still reported. A disk that is slow only under
+     * load would otherwise regain leadership in every pause.
+     */
+    private static final int REPORTED_TIMEOUTS = 30;
+
+    final StallTimer stall = new StallTimer();
+    private final Environment env;
+    private final WriteLatency latency = new WriteLatency();
+    private long started;
+    private long completed;
+
+    /** The slow samples since the average was last fast. */
+    private int slowSamples;
+
+    private long slowSinceNanos;
+    private long reportedNanos;
+    private long reportedUntilNanos = Long.MIN_VALUE;
+
+    DiskMonitor(Environment env) {
+        this.env = env;
+    }
+
+    public void started(long nowNanos) {
+        stall.started(nowNanos);
+        latency.started(++started, nowNanos);
+    }
+
+    public void completed(long nowNanos) {
+        stall.completed(nowNanos);
+        completed = Math.min(completed + 1, started);
+        if (!latency.completed(completed, nowNanos)) {
+            return;
+        }
+        if (latency.averageNanos() < thresholdNanos()) {
+            slowSamples = 0;
+        } else if (latency.lowNanos() >= thresholdNanos()) {
+            slowSinceNanos = slowSamples == 0 ? nowNanos : slowSinceNanos;
+            slowSamples = Math.min(slowSamples + 1, PERSISTENCE);
+        }
+        if (isSlow()) {
+            reportedNanos = latency.lowNanos();
+            reportedUntilNanos = nowNanos + REPORTED_TIMEOUTS * env.electionTimeoutNanos();
+        }
+    }
+
+    /** Postpones the next probe of an idle disk. */
+    public void resetIdleTime(long nowNanos) {
+        stall.resetIdleTime(nowNanos);
+    }
+
+    /** Discards the outstanding writes, which will never complete. */
+    public void forget() {
+        stall.forget();
+        completed = started;
+        slowSamples = 0;
+        latency.reset();
+    }
+
+    /**
+     * Returns the latency from which a write is slow. The core may learn of a sync up to one
+     * heartbeat interval late.
+     */
+    private long thresholdNanos() {
+        return Math.max(env.electionTimeoutNanos() / 5, 2 * env.heartbeatNanos());
+    }
+
+    public boolean isSlow() {
+        return slowSamples == PERSISTENCE
+                && latency.lowNanos() >= thresholdNanos()
+                && env.now() - slowSinceNanos >= PERSISTENCE * env.electionTimeoutNanos();
+    }
+
+    /** Returns a low estimate of the time that a write takes. */
+    public long latencyNanos() {
+        return latency.lowNanos();
+    }
+
+    /**
+     * Returns the latency of a disk that was slow recently, or 0. It stays below the stall at which
+     * a replica cannot serve, so that leadership can still be moved when all disks are slow.
+     */
+    long reportedNanos() {
+        return env.now() < reportedUntilNanos
+                ? Math.min(reportedNanos, env.electionTimeoutNanos() * 2 / 5)
+                : 0;
+    }
+}
