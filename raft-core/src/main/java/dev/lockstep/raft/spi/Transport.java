@@ -103,7 +103,15 @@ public interface Transport extends AutoCloseable {
          */
         default void linkDelays(Function<NodeId, LinkDelay> delays) {}
 
-        /** Delivers a message. */
+        /**
+ * Returns whether many delivered messages still wait for a thread of the host. A transport should
+ * then stop reading for a few milliseconds, because the host drops what it cannot hold.
+ */
+default boolean isBacklogged() {
+return false;
+}
+
+/** Delivers a message. */
         void received(Envelope envelope);
 
         /**

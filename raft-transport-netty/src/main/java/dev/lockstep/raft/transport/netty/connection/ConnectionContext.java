@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -44,6 +45,7 @@ final class ConnectionContext {
     final EventLoop loop;
     final HandshakeValidator handshake;
     final PeerBoots peerBoots;
+final MemoryBudget memory;
 
     /** Null in plaintext. */
     final @Nullable TlsManager tls;
@@ -86,6 +88,7 @@ final class ConnectionContext {
         this.options = options;
         this.receiver = receiver;
         this.peerBoots = receiver.peerBoots();
+this.memory = receiver.memory();
         this.loop = loop;
         this.counters = counters;
         this.handshake = new HandshakeValidator(self, nodes, options.listedPeersOnly());

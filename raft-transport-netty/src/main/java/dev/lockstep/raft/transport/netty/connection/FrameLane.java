@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
@@ -19,8 +20,14 @@ final class FrameLane {
 
     private final Channel channel;
     private final long maxBytes;
+private final LaneMemory memory;
     private final ArrayDeque<ByteBuf> full = new ArrayDeque<>();
     private @Nullable ByteBuf open;
+
+/** The buffers that were polled and are not yet written whole, oldest first. */
+private final ArrayDeque<Polled> polled = new ArrayDeque<>();
+
+private long polledTotal;
 
     /** The offset of the last frame in {@code open}. */
     private int lastFrame;
@@ -29,17 +36,20 @@ final class FrameLane {
     private long writtenTotal;
     private final LogThrottle shortages = new LogThrottle();
 
-    FrameLane(Channel channel, long maxBytes) {
+    private record Polled(long end, int capacity) {}
+
+FrameLane(Channel channel, long maxBytes, LaneMemory memory) {
+this.memory = memory;
         this.channel = channel;
         this.maxBytes = maxBytes;
     }
 
     /**
-     * Returns whether the limit is reached. Below it a frame of any size is accepted, because the
+     * Returns whether the lane's limit or its share of the memory budget is reached. Until then a frame of any size is accepted, because the
      * small frames of many groups would otherwise starve a large one.
      */
     boolean isFull() {
-        return queuedTotal - writtenTotal >= maxBytes;
+        return queuedTotal - writtenTotal >= maxBytes || memory.isFull();
     }
 
     /**
@@ -54,7 +64,8 @@ final class FrameLane {
             if (next == null) {
                 return null;
             }
-            if (current != null) {
+            memory.charge(next.capacity());
+if (current != null) {
                 full.addLast(current);
             }
             current = next;
@@ -113,19 +124,27 @@ final class FrameLane {
         if (next == null) {
             next = open;
             open = null;
-        }
-        return next;
+}
+if (next != null) {
+polledTotal += next.readableBytes();
+polled.addLast(new Polled(polledTotal, next.capacity()));
+}
+return next;
     }
 
     /** Records that the socket accepted this many polled bytes. */
     void written(int size) {
         writtenTotal += size;
+while (!polled.isEmpty() && polled.getFirst().end() <= writtenTotal) {
+memory.release(polled.removeFirst().capacity());
+}
     }
 
     void discard() {
         for (ByteBuf chunk = poll(); chunk != null; chunk = poll()) {
             chunk.release();
         }
+memory.close();
     }
 
     /** Returns the total bytes ever queued. */

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -18,6 +20,9 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
     private int bodySeen;
     private int maxBytes;
     private boolean stopped;
+
+/** Holds the size of a frame that has arrived in part; null until {@link #chargeTo}. */
+private MemoryBudget.@Nullable Account memory;
 
     /**
      * @param prefix the bytes that must precede the first frame
@@ -41,10 +46,18 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         maxBytes = bytes;
     }
 
-    /** Discards all further input. */
+    /** Charges partly received frames from now on. A stream has at most one, so it never waits. */
+final void chargeTo(MemoryBudget budget) {
+memory = budget.account(MemoryUse.INCOMING);
+}
+
+/** Discards all further input. */
     final void stop() {
         stopped = true;
         body = null;
+if (memory != null) {
+memory.close();
+}
     }
 
     final boolean isStopped() {
@@ -66,6 +79,9 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
             }
         } finally {
             in.release();
+if (memory != null) {
+memory.set(body == null ? 0 : body.length);
+}
         }
     }
 

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
@@ -82,18 +84,18 @@ final class OutboundQueue {
     private int pendingWrites; // not yet accepted by the socket; event loop only
     private long pendingBytes;
 
-    /** Creates the queue for a peer that supports neither fragments nor probes. */
+    /** Creates a queue without a memory budget, for a peer that supports neither fragments nor probes. */
     OutboundQueue(Channel channel, NettyOptions options) {
-        this(channel, options, false);
+        this(channel, options, new MemoryBudget(Long.MAX_VALUE), false);
     }
 
-    OutboundQueue(Channel channel, NettyOptions options, boolean flowControl) {
+    OutboundQueue(Channel channel, NettyOptions options, MemoryBudget memory, boolean flowControl) {
         this.flowControl = flowControl;
         this.channel = channel;
         this.maxFrameBytes = options.maxFrameBytes();
-        control = new FrameLane(channel, options.maxQueuedControlBytes());
-        log = new FrameLane(channel, options.maxQueuedLogBytes());
-        snapshot = new FrameLane(channel, options.maxQueuedSnapshotBytes());
+        control = new FrameLane(channel, options.maxQueuedControlBytes(), new LaneMemory(memory, Lane.CONTROL));
+        log = new FrameLane(channel, options.maxQueuedLogBytes(), new LaneMemory(memory, Lane.LOG));
+        snapshot = new FrameLane(channel, options.maxQueuedSnapshotBytes(), new LaneMemory(memory, Lane.SNAPSHOT));
         remainderLane = log;
         slicesOnDemand = channel.alloc() instanceof BoundedAllocator;
     }

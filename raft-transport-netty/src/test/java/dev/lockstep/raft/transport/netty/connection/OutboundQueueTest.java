@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.LogPosition;
@@ -47,6 +48,34 @@ class OutboundQueueTest extends LeakChecked {
     }
 
     @Test
+void stalledPeersStayWithinTheBudgetAndLeaveHealthyOnesWorking() {
+MemoryBudget budget = new MemoryBudget(32 << 20);
+Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[1 << 20]));
+List<OutboundQueue> stalled = new ArrayList<>();
+for (int peer = 0; peer < 5; peer++) {
+OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
+stalled.add(queue);
+while (queue.offer(large)) {
+assertThat(budget.usedBytes()).isLessThan(21 << 20);
+}
+assertThat(queue.offer(HEARTBEAT)).isTrue();
+}
+long stalledBytes = budget.usedBytes();
+assertThat(stalledBytes).isGreaterThan(8 << 20);
+
+OutboundQueue healthy = new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
+for (int i = 0; i < 3; i++) {
+assertThat(healthy.offer(large)).isTrue();
+assertThat(healthy.offer(HEARTBEAT)).isTrue();
+healthy.flush();
+channel.runPendingTasks();
+assertThat(budget.usedBytes()).isEqualTo(stalledBytes);
+}
+stalled.forEach(OutboundQueue::discard);
+assertThat(budget.usedBytes()).isZero();
+}
+
+@Test
     void largeFrameWaitsOnTheHeapWhenDirectMemoryIsScarce() throws Exception {
         BoundedAllocator allocator = (BoundedAllocator) BoundedAllocator.forLimit(10 << 20);
         StuckSocket socket = new StuckSocket();
