@@ -33,6 +33,11 @@ record GuardedReceiver(Transport.Receiver delegate, FailStop failStop)
     }
 
     @Override
+public boolean isBacklogged() {
+return delegate.isBacklogged();
+}
+
+@Override
     public void received(Envelope envelope) {
         try {
             if (!failStop.hasFailed()) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime;
 
+import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.RequestAttributes;
@@ -71,6 +72,17 @@ final class TransportReceiver implements Transport.Receiver {
     }
 
     @Override
+public boolean isBacklogged() {
+List<CoreLoop> all = loops.all();
+for (int i = 0; i < all.size(); i++) {
+if (all.get(i).isBacklogged()) {
+return true;
+}
+}
+return false;
+}
+
+@Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core.snapshot;
 
+import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SnapshotId;
 import java.util.ArrayDeque;
@@ -22,8 +23,7 @@ import org.jspecify.annotations.Nullable;
  * still missing when it arrives are requested again.
  */
 final class ChunkWindow {
-    /** Fills 1 Gbit/s at a round trip of 50 ms, with time to spare for both disks. */
-    private static final int MAX_BYTES = 12 << 20;
+    
 
     /** The limit beyond the bandwidth-delay product. It fits the transport's default send queue. */
     private static final int MAX_QUEUED_BYTES = 5 << 20;
@@ -98,11 +98,12 @@ final class ChunkWindow {
         return chunkBytes;
     }
 
-    /** Extends the window to its capacity, and returns the offsets to request. */
-    List<Long> fill(long nowNanos) {
+    /** Extends the window to its capacity or the given size, and returns the offsets to request. */
+    List<Long> fill(long nowNanos, long maxBytes) {
+long maxChunks = Math.max(1, maxBytes / chunkBytes);
         List<Long> offsets = new ArrayList<>();
         long next = chunks.isEmpty() ? stored : chunks.lastEntry().getValue().end;
-        while (next < id.bytes() && chunks.size() < capacity) {
+        while (next < id.bytes() && chunks.size() < capacity && chunks.size() < maxChunks) {
             long end = next + Math.min(chunkBytes, id.bytes() - next);
             chunks.put(next, new Chunk(nowNanos, chunks.size() + 1, ++lastSequence, end));
             offsets.add(next);
@@ -111,7 +112,17 @@ final class ChunkWindow {
         return offsets;
     }
 
-    /** Buffers a chunk and returns its response time, or -1 if it is not awaited. */
+    /** Forgets all chunks and requests, except for a first chunk that has arrived or is requested now. */
+void restart(long nowNanos) {
+chunks.tailMap(stored, false).clear();
+probes.clear();
+if (nextToStore() == null) {
+long end = Math.min(stored + chunkBytes, id.bytes());
+chunks.put(stored, new Chunk(nowNanos, 1, ++lastSequence, end));
+}
+}
+
+/** Buffers a chunk and returns its response time, or -1 if it is not awaited. */
     long accept(long offset, Payload bytes, long nowNanos) {
         Chunk chunk = chunks.get(offset);
         if (chunk == null || chunk.bytes != null) {
@@ -158,7 +169,7 @@ final class ChunkWindow {
                                 Math.min(
                                         chunksOnLink * GAIN,
                                         chunksOnLink + (double) MAX_QUEUED_BYTES / chunkBytes));
-        int limit = MAX_BYTES / chunkBytes;
+        int limit = SnapshotEvent.WindowLimited.MAX_BYTES / chunkBytes;
         ceiling = Math.min(MAX_CHUNKS, ceiling + CEILING_GROWTH);
         capacity = (int) Math.min((long) ceiling, Math.max(MIN_CHUNKS, Math.min(wanted, limit)));
     }

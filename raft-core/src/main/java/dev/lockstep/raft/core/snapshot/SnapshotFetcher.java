@@ -72,6 +72,7 @@ public final class SnapshotFetcher {
     private long intactFrom;
 
     private boolean storing;
+private long maxWindowBytes = SnapshotEvent.WindowLimited.MAX_BYTES;
 
     public SnapshotFetcher(
             Environment env,
@@ -164,7 +165,26 @@ public final class SnapshotFetcher {
         return Math.max(timeoutNanos(), isUp ? slowestChunkNanos() : 0);
     }
 
-    /** Requests the first missing chunk. */
+    /** Limits the chunks that are requested or buffered. See {@link SnapshotEvent.WindowLimited}. */
+public void limitWindow(long bytes) {
+maxWindowBytes = bytes;
+if (bytes == 0 && window != null) {
+window.restart(env.now());
+}
+}
+
+/** Repeats the request that the host did not send while it had no memory for the response. */
+public void onAdmitted() {
+giveUpIfNotNeeded();
+if (source != null && !storing) {
+if (window != null) {
+window.restart(env.now());
+}
+ask(source);
+}
+}
+
+/** Requests the first missing chunk. */
     private void ask(ReplicaId whom) {
         source = whom;
         activeNanos = env.now();
@@ -275,7 +295,7 @@ public final class SnapshotFetcher {
         activeNanos = env.now();
         giveUpIfNotNeeded();
         if (source != null) {
-            List<Long> offsets = download.fill(env.now());
+            List<Long> offsets = download.fill(env.now(), maxWindowBytes);
             request(source, offsets);
             storeNext(download);
             if (offsets.isEmpty() && !storing && download.isLossy()) {

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -9,19 +11,35 @@ import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.spi.Lane;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the messages queued for a core loop by the transport's thread. A stalled loop that reads
- * its own sockets applies backpressure by not reading; other loops must drop the excess instead. As
- * with network loss, a dropped forwarded proposal has an unknown outcome, and other messages are
- * resent.
+ * Charges the messages that the transport's thread queues for a core loop. The transport first slows
+ * the peers (see {@link #isBacklogged}). If the queue still grows, messages are dropped: first those
+ * that are resent, and last forwarded proposals and their results, whose loss makes an outcome unknown.
  */
 public final class InboundLimiter {
-    static final long MAX_BYTES = 64 << 20;
+    /** Control messages always pass until one loop has this backlog of them: 8,192 messages. */
+    static final int MIN_CONTROL_BYTES = 1 << 20;
+
+    /** A smaller backlog is normal, and never slows the peers. */
+    private static final int MIN_BACKLOG_BYTES = 256 << 10;
+
     private static final int OVERHEAD_BYTES = 128;
 
-    private final AtomicLong waitingBytes = new AtomicLong();
+    private final MemoryBudget budget;
+    private final MemoryBudget.Account control;
+    private final MemoryBudget.Account data;
+
+    /** The charges of delivered messages. Confined to the core loop. */
+    private long deliveredControlBytes;
+
+    private long deliveredDataBytes;
+
+    public InboundLimiter(MemoryBudget budget) {
+        this.budget = budget;
+        this.control = budget.account(MemoryUse.INCOMING);
+        this.data = budget.account(MemoryUse.INCOMING);
+    }
 
     /** Estimates the memory that a queued message uses. */
     public static long bytesOf(Message message) {
@@ -43,20 +61,44 @@ public final class InboundLimiter {
         return bytes;
     }
 
-    /**
-     * Reserves space for a message. If this returns true, {@link #release} must follow. Control
-     * messages have a higher limit.
-     */
+    /** Charges a message. If this returns true, {@link #delivered} must follow. */
     public boolean tryAcquire(Message message, long bytes) {
-        long limit = Lane.of(message) == Lane.CONTROL ? 2 * MAX_BYTES : MAX_BYTES;
-        if (waitingBytes.get() > limit) {
-            return false;
+        boolean isControl = Lane.of(message) == Lane.CONTROL;
+        MemoryBudget.Account account = isControl ? control : data;
+        boolean admitted =
+                account.bytes() < (isControl ? MIN_CONTROL_BYTES : MIN_BACKLOG_BYTES)
+                        || account.fits(bytes)
+                        || (isNeverResent(message) && budget.freeBytes(MemoryUse.INCOMING) > 0);
+        if (admitted) {
+            account.charge(bytes);
         }
-        waitingBytes.addAndGet(bytes);
-        return true;
+        return admitted;
     }
 
-    public void release(long bytes) {
-        waitingBytes.addAndGet(-bytes);
+    private static boolean isNeverResent(Message message) {
+        return message instanceof ForwardProposal || message instanceof ProposalReply;
+    }
+
+    /** Returns whether the queue could not double without dropping messages. */
+    public boolean isBacklogged() {
+        long held = data.bytes();
+        return held >= MIN_BACKLOG_BYTES && !data.fits(2 * held);
+    }
+
+    /** Records that a message has left the queue and waits for its group's turn. */
+    public void delivered(Message message, long bytes) {
+        if (Lane.of(message) == Lane.CONTROL) {
+            deliveredControlBytes += bytes;
+        } else {
+            deliveredDataBytes += bytes;
+        }
+    }
+
+    /** Releases the delivered messages, after their groups have had their turns. */
+    public void releaseDelivered() {
+        control.release(deliveredControlBytes);
+        data.release(deliveredDataBytes);
+        deliveredControlBytes = 0;
+        deliveredDataBytes = 0;
     }
 }

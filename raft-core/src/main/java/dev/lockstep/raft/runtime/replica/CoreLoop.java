@@ -74,7 +74,8 @@ public final class CoreLoop implements CoreScheduler {
     private volatile String name = "";
     private @Nullable GroupCommitWriter writer;
     private final HostFailureDetector failureDetector;
-    private final InboundLimiter inbound = new InboundLimiter();
+    private final InboundLimiter inbound;
+private final SharedAccounts shared;
     private volatile boolean draining;
     private volatile long probedNanos;
     private final MemoryBudget budget;
@@ -112,6 +113,9 @@ public final class CoreLoop implements CoreScheduler {
         this.metrics = metrics;
         this.isMeasured = metrics != RaftMetrics.NONE;
         this.failureDetector = failureDetector.apply(this);
+this.inbound = new InboundLimiter(budget);
+CoreLoop first = this.failureDetector.host();
+this.shared = first == this ? new SharedAccounts(budget) : first.shared;
     }
 
     /**
@@ -226,7 +230,11 @@ public final class CoreLoop implements CoreScheduler {
         return cache;
     }
 
-    TimerBarrier timerBarrier() {
+    SharedAccounts shared() {
+return shared;
+}
+
+TimerBarrier timerBarrier() {
         return timerBarrier;
     }
 
@@ -316,7 +324,8 @@ public final class CoreLoop implements CoreScheduler {
             runGuarded(task);
         }
         runTurns();
-        if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
+inbound.releaseDelivered();
+if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
             scheduledNanos = begunNanos; // the remaining tasks have waited at least since then
             loop.execute(this::runMailbox);
         }
@@ -378,7 +387,7 @@ public final class CoreLoop implements CoreScheduler {
         if (inbound.tryAcquire(envelope.message(), bytes)) {
             post(
                     () -> {
-                        inbound.release(bytes);
+                        inbound.delivered(envelope.message(), bytes);
                         deliver(envelope);
                     });
         } else {
@@ -391,7 +400,12 @@ public final class CoreLoop implements CoreScheduler {
         }
     }
 
-    private void deliver(Envelope envelope) {
+    /** Returns whether the transport should slow the peers. Thread-safe. */
+public boolean isBacklogged() {
+return inbound.isBacklogged();
+}
+
+private void deliver(Envelope envelope) {
         if (failureDetector.received(envelope.from().node(), envelope.message())) {
             return;
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.snapshot.DownloadAdmission;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
@@ -79,6 +80,7 @@ public final class Replica implements SnapshotOwner {
     final PeerListCheck peerList;
     final GroupView view;
     final ReplicaSnapshots snapshots;
+final DownloadAdmission download;
     final ReplicaWrites writes;
     final ReplicaRequests requests;
     final ReplicaMessages messages;
@@ -209,20 +211,24 @@ public final class Replica implements SnapshotOwner {
                         options,
                         applier,
                         expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
-        this.snapshots =
+        this.download = new DownloadAdmission(host.shared().snapshots(), this, options, this::isDownloading, (task, nanos) -> host.after(nanos, task));
+this.snapshots =
                 new ReplicaSnapshots(
                         group,
                         this,
                         handle.log(),
                         applier,
-                        store.snapshots(),
-                        snapshotLoop,
+                        store.snapshots(), host.shared().snapshots(), download, snapshotLoop,
                         receiveLoop,
                         readLoop,
                         listener);
     }
 
-    /** Restores the state machine from the newest snapshot. Called before any event. */
+    private boolean isDownloading() {
+return core.snapshotDownload() != null;
+}
+
+/** Restores the state machine from the newest snapshot. Called before any event. */
     public void restore(SnapshotMeta snapshot) {
         applyTracker.startAfter(snapshot.position().index());
         core.readiness().restoringAtOpen(true);
@@ -623,6 +629,7 @@ public final class Replica implements SnapshotOwner {
         proposals.failAll(why);
         reads.failWaiting(read -> read.fail(why));
         snapshots.failAll(why);
+writes.releaseMemory();
         admin.failAll(why);
     }
 }

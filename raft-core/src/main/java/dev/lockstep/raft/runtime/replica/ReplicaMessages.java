@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
@@ -123,7 +124,12 @@ final class ReplicaMessages {
             if (replica.meter != null) {
                 replica.meter.received(from, message);
             }
-            replica.step(new Event.Received(from, message));
+            Event received = new Event.Received(from, message);
+if (message instanceof SnapshotChunk chunk) {
+replica.download.received(chunk, () -> replica.step(received));
+} else {
+replica.step(received);
+}
             if (message instanceof FoundingState state) {
                 replica.peerList.received(from.node(), state);
             }
@@ -143,6 +149,9 @@ final class ReplicaMessages {
     }
 
     void send(Effect.Send effect) {
+if (effect.message() instanceof FetchSnapshot && !replica.download.mayRequest(effect.to().node())) {
+return;
+}
         replica.logTime.beforeSending(effect.to(), effect.message());
         if (!send(effect.to(), effect.message())
                 && effect.message() instanceof AppendEntries append) {

@@ -20,7 +20,7 @@ final class ReplicaWrites {
     private final CoreLoop host;
     private final GroupTurn turn;
     private final GroupCommitWriter.Lane lane;
-    private final SyncGate gate = new SyncGate();
+    private final SyncGate gate;
 
     /** Whether the core needs to learn of a completed sync immediately. */
     private boolean awaitsDisk = true;
@@ -31,6 +31,7 @@ final class ReplicaWrites {
         this.core = core;
         this.host = host;
         this.turn = turn;
+this.gate = new SyncGate(host.shared().heldMessages());
         this.lane = new GroupCommitWriter.Lane(host);
     }
 
@@ -62,7 +63,12 @@ final class ReplicaWrites {
         return gate.holdsBack(send);
     }
 
-    void endOfTurn() {
+    /** Called when the replica has closed or halted. */
+void releaseMemory() {
+gate.releaseMemory();
+}
+
+void endOfTurn() {
         awaitsDisk =
                 core.awaitsDisk() || replica.throttle.isWaiting() || replica.memory.awaitsDisk();
     }

@@ -31,7 +31,8 @@ final class ChunkReader {
     private final GroupId group;
     private final SnapshotOwner replica;
     private final SnapshotStore store;
-    private final Executor readLoop;
+    private final SnapshotMemory memory;
+private final Executor readLoop;
     private final Executor verifyLoop;
     private final BiConsumer<Long, Exception> onLost;
 
@@ -45,21 +46,31 @@ final class ChunkReader {
     ChunkReader(
             GroupId group,
             SnapshotOwner replica,
-            SnapshotStore store,
-            Executor readLoop,
+            SnapshotStore store, SnapshotMemory memory, Executor readLoop,
             Executor verifyLoop,
             BiConsumer<Long, Exception> onLost) {
         this.group = group;
         this.replica = replica;
         this.store = store;
+this.memory = memory;
         this.readLoop = readLoop;
         this.verifyLoop = verifyLoop;
         this.onLost = onLost;
     }
 
     void send(SnapshotTask.SendChunk task) {
-        readLoop.execute(() -> serve(task));
-    }
+        memory.chunks.acquire(task.maxBytes(), () -> readLoop.execute(() -> serveAdmitted(task)));
+}
+
+private void serveAdmitted(SnapshotTask.SendChunk task) {
+try {
+if (!ended) {
+serve(task);
+}
+} finally { // runs after the response, which was posted first
+replica.post(() -> memory.chunks.release(task.maxBytes()));
+}
+}
 
     /** Reports the snapshot if it is missing or truncated, and then continues on the core loop. */
     void checkPresent(long index, Runnable then) {
@@ -93,9 +104,9 @@ final class ChunkReader {
                 }
                 respond(task, new SnapshotChunk(id, task.offset(), bytes));
             } else if (!verifying) { // otherwise the peer repeats its request
-                Verification verification = new Verification(task, id, store.open(group, id));
-                verifying = true;
-                verifyLoop.execute(verification);
+                Verification verification = new Verification(task, id);
+verifying = true;
+memory.verifications.acquire(SnapshotMemory.FILE_BYTES, () -> verifyLoop.execute(verification));
             }
         } catch (IOException | RuntimeException e) {
             lost(task, e);
@@ -135,13 +146,13 @@ final class ChunkReader {
     private final class Verification implements Runnable {
         private final SnapshotTask.SendChunk task;
         private final SnapshotId id;
-        private final InputStream file;
+        private @Nullable InputStream file;
         private @Nullable SnapshotReader reader;
 
-        Verification(SnapshotTask.SendChunk task, SnapshotId id, InputStream file) {
+        Verification(SnapshotTask.SendChunk task, SnapshotId id) {
             this.task = task;
             this.id = id;
-            this.file = file;
+            
         }
 
         @Override
@@ -160,7 +171,10 @@ final class ChunkReader {
             } finally {
                 if (!continues) {
                     verifying = false;
-                    file.close();
+                    memory.verifications.release(SnapshotMemory.FILE_BYTES);
+if (file != null) {
+file.close();
+}
                 }
             }
         }
@@ -168,7 +182,8 @@ final class ChunkReader {
         /** Returns whether another step has been scheduled. */
         private boolean step() throws IOException {
             if (reader == null) {
-                reader = new SnapshotReader(file, "snapshot " + id);
+                file = store.open(group, id);
+reader = new SnapshotReader(file, "snapshot " + id);
             }
             if (!reader.readOn(VERIFY_STEP_BYTES)) {
                 verifyLoop.execute(this);
@@ -178,7 +193,7 @@ final class ChunkReader {
             readLoop.execute(
                     () -> {
                         completed.remove(task.to());
-                        serve(task);
+send(task);
                     });
             return false;
         }

@@ -29,6 +29,7 @@ final class ChunkTransfer {
     private final GroupLogger log;
     private final SnapshotStore store;
     private final Executor receiveLoop;
+private final DownloadAdmission admission;
 
     private volatile boolean ended;
 
@@ -40,7 +41,8 @@ final class ChunkTransfer {
             SnapshotOwner replica,
             GroupLogger log,
             SnapshotStore store,
-            Executor receiveLoop) {
+            Executor receiveLoop, DownloadAdmission admission) {
+this.admission = admission;
         this.group = group;
         this.replica = replica;
         this.log = log;
@@ -49,7 +51,8 @@ final class ChunkTransfer {
     }
 
     void storeChunk(SnapshotTask.StoreChunk task) {
-        receive(task.id(), () -> store(task));
+        admission.storeStarted();
+receive(task.id(), () -> store(task));
     }
 
     /**
@@ -72,7 +75,10 @@ final class ChunkTransfer {
                         receive(id, () -> verify(id));
                     } else {
                         SnapshotEvent result = event;
-                        replica.post(() -> replica.step(new Event.Snapshots(result)));
+                        replica.post(() -> {
+replica.step(new Event.Snapshots(result));
+admission.storeEnded();
+});
                     }
                 });
     }
@@ -122,5 +128,6 @@ final class ChunkTransfer {
     /** Skips queued receive steps, because the replica has closed or halted. */
     void close() {
         ended = true;
+admission.close();
     }
 }

@@ -38,7 +38,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final GroupLogger log;
     private final Applier applier;
     private final SnapshotStore store;
-    private final Executor writeLoop;
+    private final SnapshotMemory memory;
+private final Executor writeLoop;
     private final ChunkTransfer chunks;
     private final ChunkReader reader;
     private final BackupSnapshots backups;
@@ -56,8 +57,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             SnapshotOwner replica,
             GroupLogger log,
             Applier applier,
-            SnapshotStore store,
-            Executor writeLoop,
+            SnapshotStore store, SnapshotMemory memory, DownloadAdmission download, Executor writeLoop,
             EventLoop receiveLoop,
             EventLoop readLoop,
             RaftListener listener) {
@@ -66,11 +66,12 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.log = log;
         this.applier = applier;
         this.store = store;
+this.memory = memory;
         this.writeLoop = writeLoop;
         Executor receiving = receiveLoop::execute;
-        this.chunks = new ChunkTransfer(group, replica, log, store, receiving);
+        this.chunks = new ChunkTransfer(group, replica, log, store, receiving, download);
         this.reader =
-                new ChunkReader(group, replica, store, readLoop::execute, receiving, this::lost);
+                new ChunkReader(group, replica, store, memory, readLoop::execute, receiving, this::lost);
         this.backups =
                 new BackupSnapshots(group, replica, store, writeLoop, () -> lostIndex, this::lost);
         this.listener = listener;
@@ -180,11 +181,15 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     public void take(SnapshotTask.Take task) {
         applier.capture(
                 task.meta().byReference(),
-                state -> writeLoop.execute(() -> write(task.meta(), state)),
+                state -> {
+memory.writes.charge(state.replicated().size());
+writeLoop.execute(() -> write(task.meta(), state));
+},
                 cause -> replica.post(() -> failed(task.meta(), cause)));
     }
 
     private void write(SnapshotMeta meta, CapturedState state) {
+memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
             if (isWanted() && (!meta.byReference() || syncStore(meta))) {
                 SnapshotId id = store.write(group, meta, whileWanted(state));
@@ -196,7 +201,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                 replica.post(() -> failed(meta, e));
             }
         } finally {
-            state.close();
+            memory.writes.release((long) SnapshotMemory.FILE_BYTES + state.replicated().size());
+state.close();
         }
     }
 

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds a replica's newest events. One thread writes. Readers scan without a lock and check
- * afterwards that nothing they needed was removed, so the writer records each removal before making
+ * Holds a replica's newest events. Writers hold the lock. Readers scan without a lock and check
+ * afterwards that nothing they needed was removed, so a writer records each removal before making
  * it.
  */
 final class EventBuffer {
@@ -35,39 +35,90 @@ final class EventBuffer {
     private final NavigableMap<Long, EventBatch> batches = new ConcurrentSkipListMap<>();
     private final NavigableMap<String, Long> lastIndexByTopic = new ConcurrentSkipListMap<>();
     private final EvictedTopics evicted = new EvictedTopics();
-    private long sizeBytes;
+    private final EventMemory memory;
+private volatile long sizeBytes;
+private boolean registered;
+private boolean closed;
     private volatile long evictedIndex;
 
     /** The last index whose effects this replica obtained without running the command. */
     private volatile long skippedIndex;
 
-    EventBuffer(GroupId group) {
+    EventBuffer(GroupId group, EventMemory memory) {
+this.memory = memory;
         this.group = group;
     }
 
     /** Adds a batch, even one that exceeds the capacity by itself, and returns its weight. */
     long add(EventBatch batch) {
         long weightBytes = weightBytes(batch);
-        sizeBytes += weightBytes;
-        while (sizeBytes > CAPACITY_BYTES && !batches.isEmpty()) {
+        if (!registered && !closed) {
+registered = true;
+memory.register(this);
+}
+append(batch, weightBytes);
+memory.evictIfNeeded(this, weightBytes); // without this buffer's lock, because it takes others
+return weightBytes;
+}
+
+private synchronized void append(EventBatch batch, long weightBytes) {
+evictTo(CAPACITY_BYTES - weightBytes);
+resize(sizeBytes + weightBytes);
+batches.put(batch.index(), batch);
+batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
+}
+
+long sizeBytes() {
+return sizeBytes;
+}
+
+/** Evicts for the sake of the host's budget. The summary of evicted topics shrinks in proportion. */
+synchronized void shrinkTo(long bytes) {
+if (sizeBytes > bytes) {
+evictTo(bytes);
+evicted.shrinkTo(sizeBytes / 8);
+}
+}
+
+private void evictTo(long bytes) {
+long remainingBytes = sizeBytes;
+while (remainingBytes > bytes && !batches.isEmpty()) {
             EventBatch oldest = batches.firstEntry().getValue();
             evicted.add(oldest);
             evictedIndex = oldest.index();
             batches.pollFirstEntry();
             oldest.events()
                     .forEach(event -> lastIndexByTopic.remove(event.topic(), oldest.index()));
-            sizeBytes -= weightBytes(oldest);
-        }
-        batches.put(batch.index(), batch);
-        batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
-        return weightBytes;
-    }
+            remainingBytes -= weightBytes(oldest);
+}
+resize(remainingBytes);
+}
 
-    void skipTo(long index) {
+private void resize(long bytes) {
+if (!closed && bytes > sizeBytes) {
+memory.account.charge(bytes - sizeBytes);
+} else if (!closed) {
+memory.account.release(sizeBytes - bytes);
+}
+sizeBytes = bytes;
+}
+
+/** Releases the charge. The events stay readable for the calls that are being answered. */
+void close() {
+memory.unregister(this);
+synchronized (this) {
+if (!closed) {
+closed = true;
+memory.account.release(sizeBytes);
+}
+}
+}
+
+    synchronized void skipTo(long index) {
         skippedIndex = index;
         batches.clear();
         lastIndexByTopic.clear();
-        sizeBytes = 0;
+resize(0);
     }
 
     /**

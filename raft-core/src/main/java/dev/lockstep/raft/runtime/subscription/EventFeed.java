@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.subscription;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
@@ -42,11 +43,16 @@ public final class EventFeed {
 
     private record Poll(String prefix, long afterIndex, PendingCall<EventPage> call) {}
 
-    /** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
-    public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
+    /** Creates a feed with a separate memory budget of the default size. */
+public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
+this(group, new EventMemory(new MemoryBudget(MemoryBudget.defaultLimitBytes())), timer);
+}
+
+/** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
+    public EventFeed(PendingCall.Group group, EventMemory memory, ObjLongConsumer<Runnable> timer) {
         this.group = group;
         this.timer = timer;
-        this.buffer = new EventBuffer(group.group());
+        this.buffer = new EventBuffer(group.group(), memory);
     }
 
     /** Returns the next page. Cancelling the future unparks the call. */
@@ -123,12 +129,16 @@ public final class EventFeed {
         if (batch.index() <= appliedIndex) {
             return; // a durable store was rebuilt from an older snapshot
         }
-        unreportedBytes += buffer.add(batch);
+        long keptBytes = buffer.sizeBytes();
+long addedBytes = buffer.add(batch);
+unreportedBytes += addedBytes;
         appliedIndex = batch.index();
         for (PublishedEvent event : batch.events()) {
             wake(parked.matching(event.topic()), batch.index() - 1);
         }
-        if (unreportedBytes >= EventBuffer.CAPACITY_BYTES / 2) {
+        boolean evicted = buffer.sizeBytes() < keptBytes + addedBytes;
+long capacityBytes = evicted ? Math.max(buffer.sizeBytes(), EventBuffer.PAGE_BYTES) : EventBuffer.CAPACITY_BYTES;
+if (unreportedBytes >= Math.min(capacityBytes, EventBuffer.CAPACITY_BYTES) / 2) {
             reportProgress();
         }
     }
@@ -213,6 +223,7 @@ public final class EventFeed {
         if (failure == null) {
             failure = cause;
             failParked(cause);
+buffer.close();
         }
     }
 

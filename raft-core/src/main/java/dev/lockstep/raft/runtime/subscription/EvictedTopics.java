@@ -12,6 +12,10 @@ import java.util.Map;
  */
 final class EvictedTopics {
     private static final int MAX_TOPICS = 512;
+private static final int MIN_TOPICS = 16;
+
+/** The most heap that one topic takes. */
+private static final int TOPIC_BYTES = 256;
 
     private Map<String, Long> lastIndexes = new HashMap<>();
     private int maxLength = 128;
@@ -19,7 +23,17 @@ final class EvictedTopics {
     synchronized void add(EventBatch batch) {
         for (PublishedEvent event : batch.events()) {
             lastIndexes.put(truncate(event.topic()), batch.index());
-            while (lastIndexes.size() > MAX_TOPICS) {
+            limitTo(MAX_TOPICS);
+}
+}
+
+/** Merges topics until the summary takes about this much heap. */
+synchronized void shrinkTo(long bytes) {
+limitTo(Math.max(MIN_TOPICS, bytes / TOPIC_BYTES));
+}
+
+private void limitTo(long topics) {
+while (lastIndexes.size() > topics) {
                 maxLength =
                         lastIndexes.keySet().stream().mapToInt(String::length).max().orElseThrow()
                                 - 1;
@@ -27,8 +41,7 @@ final class EvictedTopics {
                 lastIndexes.forEach(
                         (topic, index) -> merged.merge(truncate(topic), index, Math::max));
                 lastIndexes = merged;
-            }
-        }
+}
     }
 
     synchronized boolean mayMatch(String prefix, long afterIndex) {

@@ -2,6 +2,8 @@ package dev.lockstep.raft.runtime.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.VoteReply;
@@ -12,7 +14,9 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class SyncGateTest {
-    private final SyncGate gate = new SyncGate();
+    private final MemoryBudget budget = new MemoryBudget(1 << 20);
+private final MemoryBudget.Account memory = budget.account(MemoryUse.OUTGOING);
+private final SyncGate gate = new SyncGate(memory);
 
     private static Effect.Send vote(long term) {
         ReplicaId candidate = new ReplicaId(NodeId.of("n2"), new UUID(0, 2));
@@ -60,6 +64,20 @@ class SyncGateTest {
     }
 
     @Test
+void hungDiskKeepsTheLatestMessageOfEachWriteWithinTheBudget() {
+SyncGate.PendingWrite last = persist(0);
+for (int write = 1; write <= 100; write++) {
+last = persist(write);
+for (int i = 0; i < 200; i++) {
+gate.holdsBack(vote(write * 1000L + i));
+}
+}
+assertThat(budget.usedBytes()).isBetween(1L, budget.limitBytes() / 2);
+assertThat(gate.open(last)).hasSizeLessThan(4000).contains(vote(99_199)).endsWith(vote(100_199));
+assertThat(budget.usedBytes()).isZero();
+}
+
+@Test
     void messageDoesNotWaitForLaterWrites() {
         SyncGate.PendingWrite first = persist(1);
         assertThat(gate.holdsBack(vote(1))).isTrue();

@@ -5,40 +5,51 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
 class InboundLimiterTest {
-    private final InboundLimiter inflow = new InboundLimiter();
+    private static final Message FORWARD = new ForwardProposal(1, 1, Payload.wrap(new byte[1 << 20]));
+    private static final Message HEARTBEAT = new Heartbeat(1, 0, 0);
 
-    /** How many of a kind a loop that is stuck keeps. */
-    private int fill(Message message) {
-        long bytes = InboundLimiter.bytesOf(message);
+    private final MemoryBudget budget = new MemoryBudget(32 << 20);
+    private final InboundLimiter limiter = new InboundLimiter(budget);
+
+    /** Returns how many copies a stalled loop queues. */
+    private int fill(Message message, long bytes) {
         int kept = 0;
-        while (inflow.tryAcquire(message, bytes)) {
+        while (limiter.tryAcquire(message, bytes)) {
             kept++;
         }
         return kept;
     }
 
     @Test
-    void queueOfAStalledLoopIsBounded() {
-        Message forward = new ForwardProposal(1, 1, Payload.wrap(new byte[1 << 20]));
-        Message heartbeat = new Heartbeat(1, 0, 0);
-        assertThat(fill(forward)).isBetween(63, 65);
-        assertThat(inflow.tryAcquire(heartbeat, InboundLimiter.bytesOf(heartbeat)))
-                .as("what is urgent is taken still")
-                .isTrue();
-        assertThat(fill(heartbeat)).isLessThan(1_000_000);
-        assertThat(fill(forward)).isZero();
+    void stalledLoopDropsResentMessagesFirstAndControlMessagesLast() {
+        assertThat(fill(SnapshotChunk.NONE, 1 << 20)).isBetween(7, 9);
+        assertThat(fill(FORWARD, InboundLimiter.bytesOf(FORWARD))).isBetween(8, 11);
+        assertThat(fill(HEARTBEAT, InboundLimiter.bytesOf(HEARTBEAT))).isEqualTo(8192);
+        assertThat(budget.usedBytes()).isLessThan(20 << 20);
     }
 
     @Test
-    void releaseFreesCapacity() {
-        Message forward = new ForwardProposal(1, 1, Payload.wrap(new byte[1 << 20]));
-        int kept = fill(forward);
-        inflow.release(2 * InboundLimiter.bytesOf(forward));
-        assertThat(kept).isPositive();
-        assertThat(fill(forward)).isEqualTo(2);
+    void peersAreSlowedBeforeAnythingIsDropped() {
+        while (!limiter.isBacklogged()) {
+            assertThat(limiter.tryAcquire(SnapshotChunk.NONE, 1 << 20)).isTrue();
+        }
+        assertThat(fill(SnapshotChunk.NONE, 1 << 20)).isGreaterThan(2);
+    }
+
+    @Test
+    void messageStaysChargedUntilItsTurnHasRun() {
+        assertThat(limiter.tryAcquire(FORWARD, 1000)).isTrue();
+        assertThat(limiter.tryAcquire(HEARTBEAT, 128)).isTrue();
+        limiter.delivered(FORWARD, 1000);
+        limiter.delivered(HEARTBEAT, 128);
+        assertThat(budget.usedBytes()).isEqualTo(1128);
+        limiter.releaseDelivered();
+        assertThat(budget.usedBytes()).isZero();
     }
 }

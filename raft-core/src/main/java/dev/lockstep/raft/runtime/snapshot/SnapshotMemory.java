@@ -1,0 +1,41 @@
+package dev.lockstep.raft.runtime.snapshot;
+
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The memory that all groups of a host share for their snapshots. Thread-safe. */
+public final class SnapshotMemory {
+    /** The buffers for reading or writing one file: 256 KiB in the store, and a frame of 64 KiB. */
+    static final int FILE_BYTES = 320 << 10;
+
+    /** Outgoing chunks, from their read until the transport has them. */
+    final MemoryQueue chunks;
+
+    /** Files that are verified before they are sent again. */
+    final MemoryQueue verifications;
+
+    /** Captured session tables and write buffers. A capture is tied to its index and cannot wait. */
+    final MemoryBudget.Account writes;
+
+    private final MemoryBudget budget;
+    private final Map<NodeId, MemoryQueue> downloads = new ConcurrentHashMap<>();
+
+    public SnapshotMemory(MemoryBudget budget) {
+        this.budget = budget;
+        this.chunks = new MemoryQueue(newAccount());
+        this.verifications = new MemoryQueue(newAccount());
+        this.writes = newAccount();
+    }
+
+    /** Each source has its own queue, so that a slow one does not delay downloads from the others. */
+    MemoryQueue downloadsFrom(NodeId source) {
+        return downloads.computeIfAbsent(source, node -> new MemoryQueue(newAccount()));
+    }
+
+    MemoryBudget.Account newAccount() {
+        return budget.account(MemoryUse.SNAPSHOTS);
+    }
+}
