@@ -130,10 +130,10 @@ final class StorageDispatcher {
         } else if (event instanceof SnapshotEvent.Damaged damaged) {
             state.snapshotFetcher.onCorrupt(damaged.id());
         } else if (event instanceof SnapshotEvent.WindowLimited limited) {
-state.snapshotFetcher.limitWindow(limited.bytes());
-} else if (event instanceof SnapshotEvent.FetchAdmitted) {
-state.snapshotFetcher.onAdmitted();
-} else if (event instanceof SnapshotEvent.FullWanted) {
+            state.snapshotFetcher.limitWindow(limited.bytes());
+        } else if (event instanceof SnapshotEvent.FetchAdmitted) {
+            state.snapshotFetcher.onAdmitted();
+        } else if (event instanceof SnapshotEvent.FullWanted) {
             state.snapshotTaker.requestFull();
         } else if (event instanceof SnapshotEvent.Crowded) {
             state.snapshotTaker.requestWithoutTail();

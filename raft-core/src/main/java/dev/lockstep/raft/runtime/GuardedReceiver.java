@@ -33,11 +33,11 @@ record GuardedReceiver(Transport.Receiver delegate, FailStop failStop)
     }
 
     @Override
-public boolean isBacklogged() {
-return delegate.isBacklogged();
-}
+    public boolean isBacklogged() {
+        return delegate.isBacklogged();
+    }
 
-@Override
+    @Override
     public void received(Envelope envelope) {
         try {
             if (!failStop.hasFailed()) {

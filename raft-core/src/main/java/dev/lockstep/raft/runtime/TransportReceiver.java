@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime;
 
-import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.RequestAttributes;
@@ -9,6 +8,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.HostFailureDetector;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -72,17 +72,17 @@ final class TransportReceiver implements Transport.Receiver {
     }
 
     @Override
-public boolean isBacklogged() {
-List<CoreLoop> all = loops.all();
-for (int i = 0; i < all.size(); i++) {
-if (all.get(i).isBacklogged()) {
-return true;
-}
-}
-return false;
-}
+    public boolean isBacklogged() {
+        List<CoreLoop> all = loops.all();
+        for (int i = 0; i < all.size(); i++) {
+            if (all.get(i).isBacklogged()) {
+                return true;
+            }
+        }
+        return false;
+    }
 
-@Override
+    @Override
     public void received(Envelope envelope) {
         failureDetector.heard(envelope.from().node());
         if (envelope.message() instanceof FoundingState probe && !loops.isOpen(envelope.group())) {

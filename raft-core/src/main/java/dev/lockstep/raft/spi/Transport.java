@@ -104,14 +104,15 @@ public interface Transport extends AutoCloseable {
         default void linkDelays(Function<NodeId, LinkDelay> delays) {}
 
         /**
- * Returns whether many delivered messages still wait for a thread of the host. A transport should
- * then stop reading for a few milliseconds, because the host drops what it cannot hold.
- */
-default boolean isBacklogged() {
-return false;
-}
+         * Returns whether many delivered messages still wait for a thread of the host. A transport
+         * should then stop reading for a few milliseconds, because the host drops what it cannot
+         * hold.
+         */
+        default boolean isBacklogged() {
+            return false;
+        }
 
-/** Delivers a message. */
+        /** Delivers a message. */
         void received(Envelope envelope);
 
         /**

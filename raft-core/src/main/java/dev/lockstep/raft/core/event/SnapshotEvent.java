@@ -36,18 +36,19 @@ public sealed interface SnapshotEvent {
     record Unusable(SnapshotId id) implements SnapshotEvent {}
 
     /**
- * A download may hold this many bytes of chunks, and always one chunk. With 0 it must drop the chunks
- * that are not being stored. Until the first such event, the limit is {@link #MAX_BYTES}.
- */
-record WindowLimited(long bytes) implements SnapshotEvent {
-/** Fills 1 Gbit/s at a round trip of 50 ms, with time to spare for both disks. */
-public static final int MAX_BYTES = 12 << 20;
-}
+     * A download may hold this many bytes of chunks, and always one chunk. With 0 it must drop the
+     * chunks that are not being stored. Until the first such event, the limit is {@link
+     * #MAX_BYTES}.
+     */
+    record WindowLimited(long bytes) implements SnapshotEvent {
+        /** Fills 1 Gbit/s at a round trip of 50 ms, with time to spare for both disks. */
+        public static final int MAX_BYTES = 12 << 20;
+    }
 
-/** The host has memory for a download now. It did not send the earlier requests. */
-record FetchAdmitted() implements SnapshotEvent {}
+    /** The host has memory for a download now. It did not send the earlier requests. */
+    record FetchAdmitted() implements SnapshotEvent {}
 
-/** The local snapshot that ends at this index is missing, unreadable or corrupt. */
+    /** The local snapshot that ends at this index is missing, unreadable or corrupt. */
     record Lost(long index) implements SnapshotEvent {}
 
     /** The downloaded file does not match its id, and was discarded. */

@@ -23,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  * still missing when it arrives are requested again.
  */
 final class ChunkWindow {
-    
 
     /** The limit beyond the bandwidth-delay product. It fits the transport's default send queue. */
     private static final int MAX_QUEUED_BYTES = 5 << 20;
@@ -100,7 +99,7 @@ final class ChunkWindow {
 
     /** Extends the window to its capacity or the given size, and returns the offsets to request. */
     List<Long> fill(long nowNanos, long maxBytes) {
-long maxChunks = Math.max(1, maxBytes / chunkBytes);
+        long maxChunks = Math.max(1, maxBytes / chunkBytes);
         List<Long> offsets = new ArrayList<>();
         long next = chunks.isEmpty() ? stored : chunks.lastEntry().getValue().end;
         while (next < id.bytes() && chunks.size() < capacity && chunks.size() < maxChunks) {
@@ -112,17 +111,20 @@ long maxChunks = Math.max(1, maxBytes / chunkBytes);
         return offsets;
     }
 
-    /** Forgets all chunks and requests, except for a first chunk that has arrived or is requested now. */
-void restart(long nowNanos) {
-chunks.tailMap(stored, false).clear();
-probes.clear();
-if (nextToStore() == null) {
-long end = Math.min(stored + chunkBytes, id.bytes());
-chunks.put(stored, new Chunk(nowNanos, 1, ++lastSequence, end));
-}
-}
+    /**
+     * Forgets all chunks and requests, except for a first chunk that has arrived or is requested
+     * now.
+     */
+    void restart(long nowNanos) {
+        chunks.tailMap(stored, false).clear();
+        probes.clear();
+        if (nextToStore() == null) {
+            long end = Math.min(stored + chunkBytes, id.bytes());
+            chunks.put(stored, new Chunk(nowNanos, 1, ++lastSequence, end));
+        }
+    }
 
-/** Buffers a chunk and returns its response time, or -1 if it is not awaited. */
+    /** Buffers a chunk and returns its response time, or -1 if it is not awaited. */
     long accept(long offset, Payload bytes, long nowNanos) {
         Chunk chunk = chunks.get(offset);
         if (chunk == null || chunk.bytes != null) {

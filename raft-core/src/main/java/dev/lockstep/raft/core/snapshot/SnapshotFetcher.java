@@ -72,7 +72,7 @@ public final class SnapshotFetcher {
     private long intactFrom;
 
     private boolean storing;
-private long maxWindowBytes = SnapshotEvent.WindowLimited.MAX_BYTES;
+    private long maxWindowBytes = SnapshotEvent.WindowLimited.MAX_BYTES;
 
     public SnapshotFetcher(
             Environment env,
@@ -165,26 +165,28 @@ private long maxWindowBytes = SnapshotEvent.WindowLimited.MAX_BYTES;
         return Math.max(timeoutNanos(), isUp ? slowestChunkNanos() : 0);
     }
 
-    /** Limits the chunks that are requested or buffered. See {@link SnapshotEvent.WindowLimited}. */
-public void limitWindow(long bytes) {
-maxWindowBytes = bytes;
-if (bytes == 0 && window != null) {
-window.restart(env.now());
-}
-}
+    /**
+     * Limits the chunks that are requested or buffered. See {@link SnapshotEvent.WindowLimited}.
+     */
+    public void limitWindow(long bytes) {
+        maxWindowBytes = bytes;
+        if (bytes == 0 && window != null) {
+            window.restart(env.now());
+        }
+    }
 
-/** Repeats the request that the host did not send while it had no memory for the response. */
-public void onAdmitted() {
-giveUpIfNotNeeded();
-if (source != null && !storing) {
-if (window != null) {
-window.restart(env.now());
-}
-ask(source);
-}
-}
+    /** Repeats the request that the host did not send while it had no memory for the response. */
+    public void onAdmitted() {
+        giveUpIfNotNeeded();
+        if (source != null && !storing) {
+            if (window != null) {
+                window.restart(env.now());
+            }
+            ask(source);
+        }
+    }
 
-/** Requests the first missing chunk. */
+    /** Requests the first missing chunk. */
     private void ask(ReplicaId whom) {
         source = whom;
         activeNanos = env.now();

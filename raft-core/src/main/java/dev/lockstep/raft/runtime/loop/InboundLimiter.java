@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.loop;
 
-import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
@@ -10,12 +8,15 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.util.List;
 
 /**
- * Charges the messages that the transport's thread queues for a core loop. The transport first slows
- * the peers (see {@link #isBacklogged}). If the queue still grows, messages are dropped: first those
- * that are resent, and last forwarded proposals and their results, whose loss makes an outcome unknown.
+ * Charges the messages that the transport's thread queues for a core loop. The transport first
+ * slows the peers (see {@link #isBacklogged}). If the queue still grows, messages are dropped:
+ * first those that are resent, and last forwarded proposals and their results, whose loss makes an
+ * outcome unknown.
  */
 public final class InboundLimiter {
     /** Control messages always pass until one loop has this backlog of them: 8,192 messages. */

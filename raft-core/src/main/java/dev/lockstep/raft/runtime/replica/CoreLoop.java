@@ -75,7 +75,7 @@ public final class CoreLoop implements CoreScheduler {
     private @Nullable GroupCommitWriter writer;
     private final HostFailureDetector failureDetector;
     private final InboundLimiter inbound;
-private final SharedAccounts shared;
+    private final SharedAccounts shared;
     private volatile boolean draining;
     private volatile long probedNanos;
     private final MemoryBudget budget;
@@ -113,9 +113,9 @@ private final SharedAccounts shared;
         this.metrics = metrics;
         this.isMeasured = metrics != RaftMetrics.NONE;
         this.failureDetector = failureDetector.apply(this);
-this.inbound = new InboundLimiter(budget);
-CoreLoop first = this.failureDetector.host();
-this.shared = first == this ? new SharedAccounts(budget) : first.shared;
+        this.inbound = new InboundLimiter(budget);
+        CoreLoop first = this.failureDetector.host();
+        this.shared = first == this ? new SharedAccounts(budget) : first.shared;
     }
 
     /**
@@ -231,10 +231,10 @@ this.shared = first == this ? new SharedAccounts(budget) : first.shared;
     }
 
     SharedAccounts shared() {
-return shared;
-}
+        return shared;
+    }
 
-TimerBarrier timerBarrier() {
+    TimerBarrier timerBarrier() {
         return timerBarrier;
     }
 
@@ -324,8 +324,8 @@ TimerBarrier timerBarrier() {
             runGuarded(task);
         }
         runTurns();
-inbound.releaseDelivered();
-if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
+        inbound.releaseDelivered();
+        if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
             scheduledNanos = begunNanos; // the remaining tasks have waited at least since then
             loop.execute(this::runMailbox);
         }
@@ -401,11 +401,11 @@ if (!mailbox.isEmpty() && scheduled.compareAndSet(false, true)) {
     }
 
     /** Returns whether the transport should slow the peers. Thread-safe. */
-public boolean isBacklogged() {
-return inbound.isBacklogged();
-}
+    public boolean isBacklogged() {
+        return inbound.isBacklogged();
+    }
 
-private void deliver(Envelope envelope) {
+    private void deliver(Envelope envelope) {
         if (failureDetector.received(envelope.from().node(), envelope.message())) {
             return;
         }

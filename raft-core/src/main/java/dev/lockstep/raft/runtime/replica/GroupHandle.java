@@ -93,7 +93,9 @@ public final class GroupHandle implements PendingCall.Group {
         this.lastId = new AtomicLong(firstId);
         this.events =
                 new EventFeed(
-                        this, host.shared().events(), (task, nanos) -> host.loop().execute(() -> host.after(nanos, task)));
+                        this,
+                        host.shared().events(),
+                        (task, nanos) -> host.loop().execute(() -> host.after(nanos, task)));
         this.lifecycle =
                 new GroupLifecycle(
                         group,

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.runtime.snapshot.DownloadAdmission;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
@@ -35,6 +34,7 @@ import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
 import dev.lockstep.raft.runtime.request.ReplyGrace;
+import dev.lockstep.raft.runtime.snapshot.DownloadAdmission;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
 import dev.lockstep.raft.runtime.time.LogClockSync;
@@ -80,7 +80,7 @@ public final class Replica implements SnapshotOwner {
     final PeerListCheck peerList;
     final GroupView view;
     final ReplicaSnapshots snapshots;
-final DownloadAdmission download;
+    final DownloadAdmission download;
     final ReplicaWrites writes;
     final ReplicaRequests requests;
     final ReplicaMessages messages;
@@ -211,24 +211,33 @@ final DownloadAdmission download;
                         options,
                         applier,
                         expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
-        this.download = new DownloadAdmission(host.shared().snapshots(), this, options, this::isDownloading, (task, nanos) -> host.after(nanos, task));
-this.snapshots =
+        this.download =
+                new DownloadAdmission(
+                        host.shared().snapshots(),
+                        this,
+                        options,
+                        this::isDownloading,
+                        (task, nanos) -> host.after(nanos, task));
+        this.snapshots =
                 new ReplicaSnapshots(
                         group,
                         this,
                         handle.log(),
                         applier,
-                        store.snapshots(), host.shared().snapshots(), download, snapshotLoop,
+                        store.snapshots(),
+                        host.shared().snapshots(),
+                        download,
+                        snapshotLoop,
                         receiveLoop,
                         readLoop,
                         listener);
     }
 
     private boolean isDownloading() {
-return core.snapshotDownload() != null;
-}
+        return core.snapshotDownload() != null;
+    }
 
-/** Restores the state machine from the newest snapshot. Called before any event. */
+    /** Restores the state machine from the newest snapshot. Called before any event. */
     public void restore(SnapshotMeta snapshot) {
         applyTracker.startAfter(snapshot.position().index());
         core.readiness().restoringAtOpen(true);
@@ -629,7 +638,7 @@ return core.snapshotDownload() != null;
         proposals.failAll(why);
         reads.failWaiting(read -> read.fail(why));
         snapshots.failAll(why);
-writes.releaseMemory();
+        writes.releaseMemory();
         admin.failAll(why);
     }
 }

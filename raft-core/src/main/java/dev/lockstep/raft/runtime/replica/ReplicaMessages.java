@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
+import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.message.LogTimeReply;
@@ -125,11 +125,11 @@ final class ReplicaMessages {
                 replica.meter.received(from, message);
             }
             Event received = new Event.Received(from, message);
-if (message instanceof SnapshotChunk chunk) {
-replica.download.received(chunk, () -> replica.step(received));
-} else {
-replica.step(received);
-}
+            if (message instanceof SnapshotChunk chunk) {
+                replica.download.received(chunk, () -> replica.step(received));
+            } else {
+                replica.step(received);
+            }
             if (message instanceof FoundingState state) {
                 replica.peerList.received(from.node(), state);
             }
@@ -149,9 +149,10 @@ replica.step(received);
     }
 
     void send(Effect.Send effect) {
-if (effect.message() instanceof FetchSnapshot && !replica.download.mayRequest(effect.to().node())) {
-return;
-}
+        if (effect.message() instanceof FetchSnapshot
+                && !replica.download.mayRequest(effect.to().node())) {
+            return;
+        }
         replica.logTime.beforeSending(effect.to(), effect.message());
         if (!send(effect.to(), effect.message())
                 && effect.message() instanceof AppendEntries append) {

@@ -31,7 +31,7 @@ final class ReplicaWrites {
         this.core = core;
         this.host = host;
         this.turn = turn;
-this.gate = new SyncGate(host.shared().heldMessages());
+        this.gate = new SyncGate(host.shared().heldMessages());
         this.lane = new GroupCommitWriter.Lane(host);
     }
 
@@ -64,11 +64,11 @@ this.gate = new SyncGate(host.shared().heldMessages());
     }
 
     /** Called when the replica has closed or halted. */
-void releaseMemory() {
-gate.releaseMemory();
-}
+    void releaseMemory() {
+        gate.releaseMemory();
+    }
 
-void endOfTurn() {
+    void endOfTurn() {
         awaitsDisk =
                 core.awaitsDisk() || replica.throttle.isWaiting() || replica.memory.awaitsDisk();
     }

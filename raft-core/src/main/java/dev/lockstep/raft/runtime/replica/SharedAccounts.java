@@ -10,8 +10,12 @@ import dev.lockstep.raft.spi.MemoryUse;
  *
  * @param heldMessages the messages that wait for a sync
  */
-record SharedAccounts(EventMemory events, SnapshotMemory snapshots, MemoryBudget.Account heldMessages) {
+record SharedAccounts(
+        EventMemory events, SnapshotMemory snapshots, MemoryBudget.Account heldMessages) {
     SharedAccounts(MemoryBudget budget) {
-        this(new EventMemory(budget), new SnapshotMemory(budget), budget.account(MemoryUse.OUTGOING));
+        this(
+                new EventMemory(budget),
+                new SnapshotMemory(budget),
+                budget.account(MemoryUse.OUTGOING));
     }
 }

@@ -32,7 +32,7 @@ final class ChunkReader {
     private final SnapshotOwner replica;
     private final SnapshotStore store;
     private final SnapshotMemory memory;
-private final Executor readLoop;
+    private final Executor readLoop;
     private final Executor verifyLoop;
     private final BiConsumer<Long, Exception> onLost;
 
@@ -46,13 +46,15 @@ private final Executor readLoop;
     ChunkReader(
             GroupId group,
             SnapshotOwner replica,
-            SnapshotStore store, SnapshotMemory memory, Executor readLoop,
+            SnapshotStore store,
+            SnapshotMemory memory,
+            Executor readLoop,
             Executor verifyLoop,
             BiConsumer<Long, Exception> onLost) {
         this.group = group;
         this.replica = replica;
         this.store = store;
-this.memory = memory;
+        this.memory = memory;
         this.readLoop = readLoop;
         this.verifyLoop = verifyLoop;
         this.onLost = onLost;
@@ -60,17 +62,17 @@ this.memory = memory;
 
     void send(SnapshotTask.SendChunk task) {
         memory.chunks.acquire(task.maxBytes(), () -> readLoop.execute(() -> serveAdmitted(task)));
-}
+    }
 
-private void serveAdmitted(SnapshotTask.SendChunk task) {
-try {
-if (!ended) {
-serve(task);
-}
-} finally { // runs after the response, which was posted first
-replica.post(() -> memory.chunks.release(task.maxBytes()));
-}
-}
+    private void serveAdmitted(SnapshotTask.SendChunk task) {
+        try {
+            if (!ended) {
+                serve(task);
+            }
+        } finally { // runs after the response, which was posted first
+            replica.post(() -> memory.chunks.release(task.maxBytes()));
+        }
+    }
 
     /** Reports the snapshot if it is missing or truncated, and then continues on the core loop. */
     void checkPresent(long index, Runnable then) {
@@ -105,8 +107,9 @@ replica.post(() -> memory.chunks.release(task.maxBytes()));
                 respond(task, new SnapshotChunk(id, task.offset(), bytes));
             } else if (!verifying) { // otherwise the peer repeats its request
                 Verification verification = new Verification(task, id);
-verifying = true;
-memory.verifications.acquire(SnapshotMemory.FILE_BYTES, () -> verifyLoop.execute(verification));
+                verifying = true;
+                memory.verifications.acquire(
+                        SnapshotMemory.FILE_BYTES, () -> verifyLoop.execute(verification));
             }
         } catch (IOException | RuntimeException e) {
             lost(task, e);
@@ -152,7 +155,6 @@ memory.verifications.acquire(SnapshotMemory.FILE_BYTES, () -> verifyLoop.execute
         Verification(SnapshotTask.SendChunk task, SnapshotId id) {
             this.task = task;
             this.id = id;
-            
         }
 
         @Override
@@ -172,9 +174,9 @@ memory.verifications.acquire(SnapshotMemory.FILE_BYTES, () -> verifyLoop.execute
                 if (!continues) {
                     verifying = false;
                     memory.verifications.release(SnapshotMemory.FILE_BYTES);
-if (file != null) {
-file.close();
-}
+                    if (file != null) {
+                        file.close();
+                    }
                 }
             }
         }
@@ -183,7 +185,7 @@ file.close();
         private boolean step() throws IOException {
             if (reader == null) {
                 file = store.open(group, id);
-reader = new SnapshotReader(file, "snapshot " + id);
+                reader = new SnapshotReader(file, "snapshot " + id);
             }
             if (!reader.readOn(VERIFY_STEP_BYTES)) {
                 verifyLoop.execute(this);
@@ -193,7 +195,7 @@ reader = new SnapshotReader(file, "snapshot " + id);
             readLoop.execute(
                     () -> {
                         completed.remove(task.to());
-send(task);
+                        send(task);
                     });
             return false;
         }

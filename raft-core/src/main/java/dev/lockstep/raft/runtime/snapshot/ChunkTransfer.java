@@ -29,7 +29,7 @@ final class ChunkTransfer {
     private final GroupLogger log;
     private final SnapshotStore store;
     private final Executor receiveLoop;
-private final DownloadAdmission admission;
+    private final DownloadAdmission admission;
 
     private volatile boolean ended;
 
@@ -41,8 +41,9 @@ private final DownloadAdmission admission;
             SnapshotOwner replica,
             GroupLogger log,
             SnapshotStore store,
-            Executor receiveLoop, DownloadAdmission admission) {
-this.admission = admission;
+            Executor receiveLoop,
+            DownloadAdmission admission) {
+        this.admission = admission;
         this.group = group;
         this.replica = replica;
         this.log = log;
@@ -52,7 +53,7 @@ this.admission = admission;
 
     void storeChunk(SnapshotTask.StoreChunk task) {
         admission.storeStarted();
-receive(task.id(), () -> store(task));
+        receive(task.id(), () -> store(task));
     }
 
     /**
@@ -75,10 +76,11 @@ receive(task.id(), () -> store(task));
                         receive(id, () -> verify(id));
                     } else {
                         SnapshotEvent result = event;
-                        replica.post(() -> {
-replica.step(new Event.Snapshots(result));
-admission.storeEnded();
-});
+                        replica.post(
+                                () -> {
+                                    replica.step(new Event.Snapshots(result));
+                                    admission.storeEnded();
+                                });
                     }
                 });
     }
@@ -128,6 +130,6 @@ admission.storeEnded();
     /** Skips queued receive steps, because the replica has closed or halted. */
     void close() {
         ended = true;
-admission.close();
+        admission.close();
     }
 }

@@ -12,12 +12,13 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a replica download a snapshot only while the host has reserved memory for it. Confined to the
- * core loop.
+ * Lets a replica download a snapshot only while the host has reserved memory for it. Confined to
+ * the core loop.
  *
- * <p>A reservation covers one chunk and the verification. Without one, the core's requests are dropped,
- * and it repeats the first of them once it is admitted. The window grows beyond one chunk only while no
- * other download waits. A download that makes no progress loses its reservation but keeps its file.
+ * <p>A reservation covers one chunk and the verification. Without one, the core's requests are
+ * dropped, and it repeats the first of them once it is admitted. The window grows beyond one chunk
+ * only while no other download waits. A download that makes no progress loses its reservation but
+ * keeps its file.
  */
 public final class DownloadAdmission {
     private static final int IDLE_ELECTION_TIMEOUTS = 4;
@@ -96,7 +97,9 @@ public final class DownloadAdmission {
                 return;
             }
             if (!held.queue.hasWaiters()) {
-                long wanted = Math.min(SnapshotEvent.WindowLimited.MAX_BYTES, id.bytes()) - windowBytes(held);
+                long wanted =
+                        Math.min(SnapshotEvent.WindowLimited.MAX_BYTES, id.bytes())
+                                - windowBytes(held);
                 held.window.charge(Math.max(0, Math.min(wanted, held.window.availableBytes() / 2)));
             }
             step(new SnapshotEvent.WindowLimited(windowBytes(held)));

@@ -39,7 +39,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final Applier applier;
     private final SnapshotStore store;
     private final SnapshotMemory memory;
-private final Executor writeLoop;
+    private final Executor writeLoop;
     private final ChunkTransfer chunks;
     private final ChunkReader reader;
     private final BackupSnapshots backups;
@@ -57,7 +57,10 @@ private final Executor writeLoop;
             SnapshotOwner replica,
             GroupLogger log,
             Applier applier,
-            SnapshotStore store, SnapshotMemory memory, DownloadAdmission download, Executor writeLoop,
+            SnapshotStore store,
+            SnapshotMemory memory,
+            DownloadAdmission download,
+            Executor writeLoop,
             EventLoop receiveLoop,
             EventLoop readLoop,
             RaftListener listener) {
@@ -66,12 +69,13 @@ private final Executor writeLoop;
         this.log = log;
         this.applier = applier;
         this.store = store;
-this.memory = memory;
+        this.memory = memory;
         this.writeLoop = writeLoop;
         Executor receiving = receiveLoop::execute;
         this.chunks = new ChunkTransfer(group, replica, log, store, receiving, download);
         this.reader =
-                new ChunkReader(group, replica, store, memory, readLoop::execute, receiving, this::lost);
+                new ChunkReader(
+                        group, replica, store, memory, readLoop::execute, receiving, this::lost);
         this.backups =
                 new BackupSnapshots(group, replica, store, writeLoop, () -> lostIndex, this::lost);
         this.listener = listener;
@@ -182,14 +186,14 @@ this.memory = memory;
         applier.capture(
                 task.meta().byReference(),
                 state -> {
-memory.writes.charge(state.replicated().size());
-writeLoop.execute(() -> write(task.meta(), state));
-},
+                    memory.writes.charge(state.replicated().size());
+                    writeLoop.execute(() -> write(task.meta(), state));
+                },
                 cause -> replica.post(() -> failed(task.meta(), cause)));
     }
 
     private void write(SnapshotMeta meta, CapturedState state) {
-memory.writes.charge(SnapshotMemory.FILE_BYTES);
+        memory.writes.charge(SnapshotMemory.FILE_BYTES);
         try {
             if (isWanted() && (!meta.byReference() || syncStore(meta))) {
                 SnapshotId id = store.write(group, meta, whileWanted(state));
@@ -202,7 +206,7 @@ memory.writes.charge(SnapshotMemory.FILE_BYTES);
             }
         } finally {
             memory.writes.release((long) SnapshotMemory.FILE_BYTES + state.replicated().size());
-state.close();
+            state.close();
         }
     }
 

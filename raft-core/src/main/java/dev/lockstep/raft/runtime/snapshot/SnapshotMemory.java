@@ -17,7 +17,9 @@ public final class SnapshotMemory {
     /** Files that are verified before they are sent again. */
     final MemoryQueue verifications;
 
-    /** Captured session tables and write buffers. A capture is tied to its index and cannot wait. */
+    /**
+     * Captured session tables and write buffers. A capture is tied to its index and cannot wait.
+     */
     final MemoryBudget.Account writes;
 
     private final MemoryBudget budget;
@@ -30,7 +32,9 @@ public final class SnapshotMemory {
         this.writes = newAccount();
     }
 
-    /** Each source has its own queue, so that a slow one does not delay downloads from the others. */
+    /**
+     * Each source has its own queue, so that a slow one does not delay downloads from the others.
+     */
     MemoryQueue downloadsFrom(NodeId source) {
         return downloads.computeIfAbsent(source, node -> new MemoryQueue(newAccount()));
     }

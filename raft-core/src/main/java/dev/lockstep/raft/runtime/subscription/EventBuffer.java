@@ -36,16 +36,16 @@ final class EventBuffer {
     private final NavigableMap<String, Long> lastIndexByTopic = new ConcurrentSkipListMap<>();
     private final EvictedTopics evicted = new EvictedTopics();
     private final EventMemory memory;
-private volatile long sizeBytes;
-private boolean registered;
-private boolean closed;
+    private volatile long sizeBytes;
+    private boolean registered;
+    private boolean closed;
     private volatile long evictedIndex;
 
     /** The last index whose effects this replica obtained without running the command. */
     private volatile long skippedIndex;
 
     EventBuffer(GroupId group, EventMemory memory) {
-this.memory = memory;
+        this.memory = memory;
         this.group = group;
     }
 
@@ -53,36 +53,40 @@ this.memory = memory;
     long add(EventBatch batch) {
         long weightBytes = weightBytes(batch);
         if (!registered && !closed) {
-registered = true;
-memory.register(this);
-}
-append(batch, weightBytes);
-memory.evictIfNeeded(this, weightBytes); // without this buffer's lock, because it takes others
-return weightBytes;
-}
+            registered = true;
+            memory.register(this);
+        }
+        append(batch, weightBytes);
+        memory.evictIfNeeded(
+                this, weightBytes); // without this buffer's lock, because it takes others
+        return weightBytes;
+    }
 
-private synchronized void append(EventBatch batch, long weightBytes) {
-evictTo(CAPACITY_BYTES - weightBytes);
-resize(sizeBytes + weightBytes);
-batches.put(batch.index(), batch);
-batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
-}
+    private synchronized void append(EventBatch batch, long weightBytes) {
+        evictTo(CAPACITY_BYTES - weightBytes);
+        resize(sizeBytes + weightBytes);
+        batches.put(batch.index(), batch);
+        batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
+    }
 
-long sizeBytes() {
-return sizeBytes;
-}
+    long sizeBytes() {
+        return sizeBytes;
+    }
 
-/** Evicts for the sake of the host's budget. The summary of evicted topics shrinks in proportion. */
-synchronized void shrinkTo(long bytes) {
-if (sizeBytes > bytes) {
-evictTo(bytes);
-evicted.shrinkTo(sizeBytes / 8);
-}
-}
+    /**
+     * Evicts for the sake of the host's budget. The summary of evicted topics shrinks in
+     * proportion.
+     */
+    synchronized void shrinkTo(long bytes) {
+        if (sizeBytes > bytes) {
+            evictTo(bytes);
+            evicted.shrinkTo(sizeBytes / 8);
+        }
+    }
 
-private void evictTo(long bytes) {
-long remainingBytes = sizeBytes;
-while (remainingBytes > bytes && !batches.isEmpty()) {
+    private void evictTo(long bytes) {
+        long remainingBytes = sizeBytes;
+        while (remainingBytes > bytes && !batches.isEmpty()) {
             EventBatch oldest = batches.firstEntry().getValue();
             evicted.add(oldest);
             evictedIndex = oldest.index();
@@ -90,35 +94,35 @@ while (remainingBytes > bytes && !batches.isEmpty()) {
             oldest.events()
                     .forEach(event -> lastIndexByTopic.remove(event.topic(), oldest.index()));
             remainingBytes -= weightBytes(oldest);
-}
-resize(remainingBytes);
-}
+        }
+        resize(remainingBytes);
+    }
 
-private void resize(long bytes) {
-if (!closed && bytes > sizeBytes) {
-memory.account.charge(bytes - sizeBytes);
-} else if (!closed) {
-memory.account.release(sizeBytes - bytes);
-}
-sizeBytes = bytes;
-}
+    private void resize(long bytes) {
+        if (!closed && bytes > sizeBytes) {
+            memory.account.charge(bytes - sizeBytes);
+        } else if (!closed) {
+            memory.account.release(sizeBytes - bytes);
+        }
+        sizeBytes = bytes;
+    }
 
-/** Releases the charge. The events stay readable for the calls that are being answered. */
-void close() {
-memory.unregister(this);
-synchronized (this) {
-if (!closed) {
-closed = true;
-memory.account.release(sizeBytes);
-}
-}
-}
+    /** Releases the charge. The events stay readable for the calls that are being answered. */
+    void close() {
+        memory.unregister(this);
+        synchronized (this) {
+            if (!closed) {
+                closed = true;
+                memory.account.release(sizeBytes);
+            }
+        }
+    }
 
     synchronized void skipTo(long index) {
         skippedIndex = index;
         batches.clear();
         lastIndexByTopic.clear();
-resize(0);
+        resize(0);
     }
 
     /**

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.subscription;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
@@ -44,11 +44,11 @@ public final class EventFeed {
     private record Poll(String prefix, long afterIndex, PendingCall<EventPage> call) {}
 
     /** Creates a feed with a separate memory budget of the default size. */
-public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
-this(group, new EventMemory(new MemoryBudget(MemoryBudget.defaultLimitBytes())), timer);
-}
+    public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
+        this(group, new EventMemory(new MemoryBudget(MemoryBudget.defaultLimitBytes())), timer);
+    }
 
-/** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
+    /** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
     public EventFeed(PendingCall.Group group, EventMemory memory, ObjLongConsumer<Runnable> timer) {
         this.group = group;
         this.timer = timer;
@@ -130,15 +130,18 @@ this(group, new EventMemory(new MemoryBudget(MemoryBudget.defaultLimitBytes())),
             return; // a durable store was rebuilt from an older snapshot
         }
         long keptBytes = buffer.sizeBytes();
-long addedBytes = buffer.add(batch);
-unreportedBytes += addedBytes;
+        long addedBytes = buffer.add(batch);
+        unreportedBytes += addedBytes;
         appliedIndex = batch.index();
         for (PublishedEvent event : batch.events()) {
             wake(parked.matching(event.topic()), batch.index() - 1);
         }
         boolean evicted = buffer.sizeBytes() < keptBytes + addedBytes;
-long capacityBytes = evicted ? Math.max(buffer.sizeBytes(), EventBuffer.PAGE_BYTES) : EventBuffer.CAPACITY_BYTES;
-if (unreportedBytes >= Math.min(capacityBytes, EventBuffer.CAPACITY_BYTES) / 2) {
+        long capacityBytes =
+                evicted
+                        ? Math.max(buffer.sizeBytes(), EventBuffer.PAGE_BYTES)
+                        : EventBuffer.CAPACITY_BYTES;
+        if (unreportedBytes >= Math.min(capacityBytes, EventBuffer.CAPACITY_BYTES) / 2) {
             reportProgress();
         }
     }
@@ -223,7 +226,7 @@ if (unreportedBytes >= Math.min(capacityBytes, EventBuffer.CAPACITY_BYTES) / 2) 
         if (failure == null) {
             failure = cause;
             failParked(cause);
-buffer.close();
+            buffer.close();
         }
     }
 

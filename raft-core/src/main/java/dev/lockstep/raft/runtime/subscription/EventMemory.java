@@ -7,7 +7,8 @@ import java.util.Set;
 
 /**
  * Keeps the event buffers of all groups of a host within one account. It evicts from the largest
- * buffers, also of idle groups, so a busy group cannot displace the few events of another. Thread-safe.
+ * buffers, also of idle groups, so a busy group cannot displace the few events of another.
+ * Thread-safe.
  */
 public final class EventMemory {
     final MemoryBudget.Account account;
@@ -28,7 +29,9 @@ public final class EventMemory {
         buffers.remove(buffer);
     }
 
-    /** Evicts until the account fits, apart from the publisher's newest batch, which has this size. */
+    /**
+     * Evicts until the account fits, apart from the publisher's newest batch, which has this size.
+     */
     void evictIfNeeded(EventBuffer publisher, long newestBytes) {
         if (!account.fits(0)) {
             evict(publisher, newestBytes);
@@ -39,7 +42,10 @@ public final class EventMemory {
         while (account.bytes() - newestBytes > budget.freeBytes(MemoryUse.EVENTS) + newestBytes) {
             long largest = 0;
             for (EventBuffer buffer : buffers) {
-                largest = Math.max(largest, buffer.sizeBytes() - (buffer == publisher ? newestBytes : 0));
+                largest =
+                        Math.max(
+                                largest,
+                                buffer.sizeBytes() - (buffer == publisher ? newestBytes : 0));
             }
             if (largest <= 0) {
                 return;

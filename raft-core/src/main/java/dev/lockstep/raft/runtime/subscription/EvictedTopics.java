@@ -12,10 +12,10 @@ import java.util.Map;
  */
 final class EvictedTopics {
     private static final int MAX_TOPICS = 512;
-private static final int MIN_TOPICS = 16;
+    private static final int MIN_TOPICS = 16;
 
-/** The most heap that one topic takes. */
-private static final int TOPIC_BYTES = 256;
+    /** The most heap that one topic takes. */
+    private static final int TOPIC_BYTES = 256;
 
     private Map<String, Long> lastIndexes = new HashMap<>();
     private int maxLength = 128;
@@ -24,24 +24,22 @@ private static final int TOPIC_BYTES = 256;
         for (PublishedEvent event : batch.events()) {
             lastIndexes.put(truncate(event.topic()), batch.index());
             limitTo(MAX_TOPICS);
-}
-}
+        }
+    }
 
-/** Merges topics until the summary takes about this much heap. */
-synchronized void shrinkTo(long bytes) {
-limitTo(Math.max(MIN_TOPICS, bytes / TOPIC_BYTES));
-}
+    /** Merges topics until the summary takes about this much heap. */
+    synchronized void shrinkTo(long bytes) {
+        limitTo(Math.max(MIN_TOPICS, bytes / TOPIC_BYTES));
+    }
 
-private void limitTo(long topics) {
-while (lastIndexes.size() > topics) {
-                maxLength =
-                        lastIndexes.keySet().stream().mapToInt(String::length).max().orElseThrow()
-                                - 1;
-                Map<String, Long> merged = new HashMap<>();
-                lastIndexes.forEach(
-                        (topic, index) -> merged.merge(truncate(topic), index, Math::max));
-                lastIndexes = merged;
-}
+    private void limitTo(long topics) {
+        while (lastIndexes.size() > topics) {
+            maxLength =
+                    lastIndexes.keySet().stream().mapToInt(String::length).max().orElseThrow() - 1;
+            Map<String, Long> merged = new HashMap<>();
+            lastIndexes.forEach((topic, index) -> merged.merge(truncate(topic), index, Math::max));
+            lastIndexes = merged;
+        }
     }
 
     synchronized boolean mayMatch(String prefix, long afterIndex) {

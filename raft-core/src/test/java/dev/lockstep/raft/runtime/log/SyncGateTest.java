@@ -2,21 +2,21 @@ package dev.lockstep.raft.runtime.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class SyncGateTest {
     private final MemoryBudget budget = new MemoryBudget(1 << 20);
-private final MemoryBudget.Account memory = budget.account(MemoryUse.OUTGOING);
-private final SyncGate gate = new SyncGate(memory);
+    private final MemoryBudget.Account memory = budget.account(MemoryUse.OUTGOING);
+    private final SyncGate gate = new SyncGate(memory);
 
     private static Effect.Send vote(long term) {
         ReplicaId candidate = new ReplicaId(NodeId.of("n2"), new UUID(0, 2));
@@ -64,20 +64,23 @@ private final SyncGate gate = new SyncGate(memory);
     }
 
     @Test
-void hungDiskKeepsTheLatestMessageOfEachWriteWithinTheBudget() {
-SyncGate.PendingWrite last = persist(0);
-for (int write = 1; write <= 100; write++) {
-last = persist(write);
-for (int i = 0; i < 200; i++) {
-gate.holdsBack(vote(write * 1000L + i));
-}
-}
-assertThat(budget.usedBytes()).isBetween(1L, budget.limitBytes() / 2);
-assertThat(gate.open(last)).hasSizeLessThan(4000).contains(vote(99_199)).endsWith(vote(100_199));
-assertThat(budget.usedBytes()).isZero();
-}
+    void hungDiskKeepsTheLatestMessageOfEachWriteWithinTheBudget() {
+        SyncGate.PendingWrite last = persist(0);
+        for (int write = 1; write <= 100; write++) {
+            last = persist(write);
+            for (int i = 0; i < 200; i++) {
+                gate.holdsBack(vote(write * 1000L + i));
+            }
+        }
+        assertThat(budget.usedBytes()).isBetween(1L, budget.limitBytes() / 2);
+        assertThat(gate.open(last))
+                .hasSizeLessThan(4000)
+                .contains(vote(99_199))
+                .endsWith(vote(100_199));
+        assertThat(budget.usedBytes()).isZero();
+    }
 
-@Test
+    @Test
     void messageDoesNotWaitForLaterWrites() {
         SyncGate.PendingWrite first = persist(1);
         assertThat(gate.holdsBack(vote(1))).isTrue();

@@ -11,7 +11,8 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
 class InboundLimiterTest {
-    private static final Message FORWARD = new ForwardProposal(1, 1, Payload.wrap(new byte[1 << 20]));
+    private static final Message FORWARD =
+            new ForwardProposal(1, 1, Payload.wrap(new byte[1 << 20]));
     private static final Message HEARTBEAT = new Heartbeat(1, 0, 0);
 
     private final MemoryBudget budget = new MemoryBudget(32 << 20);

@@ -3,13 +3,13 @@ package dev.lockstep.raft.runtime.subscription;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.model.SubscriberTooSlow;
+import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,10 @@ class EventFeedTest {
     private final Queue<Runnable> completions = new ArrayDeque<>();
     private final Queue<Runnable> timers = new ArrayDeque<>();
     private final EventFeed feed =
-            new EventFeed(new DetachedGroup(completions::add), new EventMemory(new MemoryBudget(1L << 30)), (task, nanos) -> timers.add(task));
+            new EventFeed(
+                    new DetachedGroup(completions::add),
+                    new EventMemory(new MemoryBudget(1L << 30)),
+                    (task, nanos) -> timers.add(task));
 
     private void publish(long index, String topic, Payload data) {
         feed.publish(new EventBatch(index, List.of(new PublishedEvent(topic, data))));

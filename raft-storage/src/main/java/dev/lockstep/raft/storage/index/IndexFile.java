@@ -20,17 +20,19 @@ public final class IndexFile implements Closeable {
     private static final Logger LOG = Loggers.of(IndexFile.class);
 
     static final String NAME = "index.tmp";
-    
-private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
 
-/** Each group keeps up to two pages on the heap. Smaller pages need more bookkeeping per entry. */
-static final int PAGE_ENTRIES = pageEntries(HEAP_BYTES);
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
+    /**
+     * Each group keeps up to two pages on the heap. Smaller pages need more bookkeeping per entry.
+     */
+    static final int PAGE_ENTRIES = pageEntries(HEAP_BYTES);
 
     private static final int PLACES_BYTES = PAGE_ENTRIES * Long.BYTES;
     private static final int PAGE_BYTES = PLACES_BYTES + PAGE_ENTRIES * Integer.BYTES;
 
     /** A thirty-second of the heap, and at most 12 MiB, which is about a million entries. */
-private static final int HEAP_PAGES = (int) (Math.min(12 << 20, HEAP_BYTES / 32) / PAGE_BYTES);
+    private static final int HEAP_PAGES = (int) (Math.min(12 << 20, HEAP_BYTES / 32) / PAGE_BYTES);
 
     private final BitSet used = new BitSet();
 
@@ -57,11 +59,11 @@ private static final int HEAP_PAGES = (int) (Math.min(12 << 20, HEAP_BYTES / 32)
     }
 
     /** Chooses pages so that 1,000 groups take at most a tenth of a heap of 64 MiB or more. */
-static int pageEntries(long heapBytes) {
-return (int) Long.highestOneBit(Math.max(256, Math.min(4096, heapBytes / 240_000)));
-}
+    static int pageEntries(long heapBytes) {
+        return (int) Long.highestOneBit(Math.max(256, Math.min(4096, heapBytes / 240_000)));
+    }
 
-/** Deletes the file of an earlier process. */
+    /** Deletes the file of an earlier process. */
     public synchronized void removeLeftover() throws IOException {
         if (file == null && disk != null && disk.list().contains(NAME)) {
             disk.delete(NAME);

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.transport.netty.connection;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.transport.netty.NettyOptions;
@@ -45,7 +45,7 @@ final class ConnectionContext {
     final EventLoop loop;
     final HandshakeValidator handshake;
     final PeerBoots peerBoots;
-final MemoryBudget memory;
+    final MemoryBudget memory;
 
     /** Null in plaintext. */
     final @Nullable TlsManager tls;
@@ -88,7 +88,7 @@ final MemoryBudget memory;
         this.options = options;
         this.receiver = receiver;
         this.peerBoots = receiver.peerBoots();
-this.memory = receiver.memory();
+        this.memory = receiver.memory();
         this.loop = loop;
         this.counters = counters;
         this.handshake = new HandshakeValidator(self, nodes, options.listedPeersOnly());

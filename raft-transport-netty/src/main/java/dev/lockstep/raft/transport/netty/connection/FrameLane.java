@@ -1,7 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
-import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
@@ -20,14 +20,14 @@ final class FrameLane {
 
     private final Channel channel;
     private final long maxBytes;
-private final LaneMemory memory;
+    private final LaneMemory memory;
     private final ArrayDeque<ByteBuf> full = new ArrayDeque<>();
     private @Nullable ByteBuf open;
 
-/** The buffers that were polled and are not yet written whole, oldest first. */
-private final ArrayDeque<Polled> polled = new ArrayDeque<>();
+    /** The buffers that were polled and are not yet written whole, oldest first. */
+    private final ArrayDeque<Polled> polled = new ArrayDeque<>();
 
-private long polledTotal;
+    private long polledTotal;
 
     /** The offset of the last frame in {@code open}. */
     private int lastFrame;
@@ -38,15 +38,16 @@ private long polledTotal;
 
     private record Polled(long end, int capacity) {}
 
-FrameLane(Channel channel, long maxBytes, LaneMemory memory) {
-this.memory = memory;
+    FrameLane(Channel channel, long maxBytes, LaneMemory memory) {
+        this.memory = memory;
         this.channel = channel;
         this.maxBytes = maxBytes;
     }
 
     /**
-     * Returns whether the lane's limit or its share of the memory budget is reached. Until then a frame of any size is accepted, because the
-     * small frames of many groups would otherwise starve a large one.
+     * Returns whether the lane's limit or its share of the memory budget is reached. Until then a
+     * frame of any size is accepted, because the small frames of many groups would otherwise starve
+     * a large one.
      */
     boolean isFull() {
         return queuedTotal - writtenTotal >= maxBytes || memory.isFull();
@@ -65,7 +66,7 @@ this.memory = memory;
                 return null;
             }
             memory.charge(next.capacity());
-if (current != null) {
+            if (current != null) {
                 full.addLast(current);
             }
             current = next;
@@ -124,27 +125,27 @@ if (current != null) {
         if (next == null) {
             next = open;
             open = null;
-}
-if (next != null) {
-polledTotal += next.readableBytes();
-polled.addLast(new Polled(polledTotal, next.capacity()));
-}
-return next;
+        }
+        if (next != null) {
+            polledTotal += next.readableBytes();
+            polled.addLast(new Polled(polledTotal, next.capacity()));
+        }
+        return next;
     }
 
     /** Records that the socket accepted this many polled bytes. */
     void written(int size) {
         writtenTotal += size;
-while (!polled.isEmpty() && polled.getFirst().end() <= writtenTotal) {
-memory.release(polled.removeFirst().capacity());
-}
+        while (!polled.isEmpty() && polled.getFirst().end() <= writtenTotal) {
+            memory.release(polled.removeFirst().capacity());
+        }
     }
 
     void discard() {
         for (ByteBuf chunk = poll(); chunk != null; chunk = poll()) {
             chunk.release();
         }
-memory.close();
+        memory.close();
     }
 
     /** Returns the total bytes ever queued. */

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
-import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -21,8 +21,8 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
     private int maxBytes;
     private boolean stopped;
 
-/** Holds the size of a frame that has arrived in part; null until {@link #chargeTo}. */
-private MemoryBudget.@Nullable Account memory;
+    /** Holds the size of a frame that has arrived in part; null until {@link #chargeTo}. */
+    private MemoryBudget.@Nullable Account memory;
 
     /**
      * @param prefix the bytes that must precede the first frame
@@ -47,17 +47,17 @@ private MemoryBudget.@Nullable Account memory;
     }
 
     /** Charges partly received frames from now on. A stream has at most one, so it never waits. */
-final void chargeTo(MemoryBudget budget) {
-memory = budget.account(MemoryUse.INCOMING);
-}
+    final void chargeTo(MemoryBudget budget) {
+        memory = budget.account(MemoryUse.INCOMING);
+    }
 
-/** Discards all further input. */
+    /** Discards all further input. */
     final void stop() {
         stopped = true;
         body = null;
-if (memory != null) {
-memory.close();
-}
+        if (memory != null) {
+            memory.close();
+        }
     }
 
     final boolean isStopped() {
@@ -79,9 +79,9 @@ memory.close();
             }
         } finally {
             in.release();
-if (memory != null) {
-memory.set(body == null ? 0 : body.length);
-}
+            if (memory != null) {
+                memory.set(body == null ? 0 : body.length);
+            }
         }
     }
 

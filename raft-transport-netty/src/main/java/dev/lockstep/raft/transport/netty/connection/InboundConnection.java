@@ -43,6 +43,7 @@ final class InboundConnection extends PeerConnection {
 
     private final PeerLinks links;
     private final FragmentReader fragments;
+    private final ReadThrottle throttle;
     private final ReceiveDelay delay = new ReceiveDelay(System.nanoTime());
     private String from = "";
     private @Nullable NodeId peer;
@@ -65,6 +66,7 @@ final class InboundConnection extends PeerConnection {
     InboundConnection(ConnectionContext host, PeerLinks links) {
         super(host, HandshakeFrames.magic());
         this.links = links;
+        this.throttle = new ReadThrottle(host);
         this.fragments = new FragmentReader(this, host.options.maxFrameBytes());
     }
 
@@ -185,6 +187,8 @@ final class InboundConnection extends PeerConnection {
         peer = node;
         host.receiveDelays.put(node, delay);
         raiseLimit(host.options.maxFrameBytes());
+        chargeTo(host.memory);
+        fragments.chargeTo(host.memory);
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
         write(
                 ctx,
@@ -241,6 +245,9 @@ final class InboundConnection extends PeerConnection {
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         lastReadNanos = System.nanoTime();
         super.channelRead(ctx, message);
+        if (peer != null) {
+            throttle.afterRead(ctx.channel());
+        }
     }
 
     @Override

@@ -1,15 +1,15 @@
 package dev.lockstep.raft.transport.netty.connection;
 
-import dev.lockstep.raft.transport.netty.flow.LaneMemory;
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.codec.Frame;
 import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.codec.MessageFormats;
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import dev.lockstep.raft.transport.netty.flow.SendWindow;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
@@ -84,7 +84,10 @@ final class OutboundQueue {
     private int pendingWrites; // not yet accepted by the socket; event loop only
     private long pendingBytes;
 
-    /** Creates a queue without a memory budget, for a peer that supports neither fragments nor probes. */
+    /**
+     * Creates a queue without a memory budget, for a peer that supports neither fragments nor
+     * probes.
+     */
     OutboundQueue(Channel channel, NettyOptions options) {
         this(channel, options, new MemoryBudget(Long.MAX_VALUE), false);
     }
@@ -93,9 +96,17 @@ final class OutboundQueue {
         this.flowControl = flowControl;
         this.channel = channel;
         this.maxFrameBytes = options.maxFrameBytes();
-        control = new FrameLane(channel, options.maxQueuedControlBytes(), new LaneMemory(memory, Lane.CONTROL));
+        control =
+                new FrameLane(
+                        channel,
+                        options.maxQueuedControlBytes(),
+                        new LaneMemory(memory, Lane.CONTROL));
         log = new FrameLane(channel, options.maxQueuedLogBytes(), new LaneMemory(memory, Lane.LOG));
-        snapshot = new FrameLane(channel, options.maxQueuedSnapshotBytes(), new LaneMemory(memory, Lane.SNAPSHOT));
+        snapshot =
+                new FrameLane(
+                        channel,
+                        options.maxQueuedSnapshotBytes(),
+                        new LaneMemory(memory, Lane.SNAPSHOT));
         remainderLane = log;
         slicesOnDemand = channel.alloc() instanceof BoundedAllocator;
     }

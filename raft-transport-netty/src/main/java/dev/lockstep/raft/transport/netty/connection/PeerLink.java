@@ -295,7 +295,8 @@ final class PeerLink implements OutboundConnection.Listener {
         if (dialled != null && dialledAt != null) {
             lastKnown = new KnownAddress(dialled, dialledAt);
         }
-        OutboundQueue opened = new OutboundQueue(established, host.options, host.memory, ack.flowControl());
+        OutboundQueue opened =
+                new OutboundQueue(established, host.options, host.memory, ack.flowControl());
         queue = opened;
         Keepalive watch = new Keepalive(opened, host.options.keepaliveTimeout());
         keepalive = watch;

@@ -4,11 +4,11 @@ import io.netty.channel.Channel;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stops reading from a peer while the host has a backlog of received messages, so that TCP slows the
- * peer and nothing is dropped. Confined to the event loop.
+ * Stops reading from a peer while the host has a backlog of received messages, so that TCP slows
+ * the peer and nothing is dropped. Confined to the event loop.
  *
- * <p>A pause also delays heartbeats and the other groups. If a short pause does not clear the backlog,
- * a thread of the host is stalled, and reading continues until that thread has recovered.
+ * <p>A pause also delays heartbeats and the other groups. If a short pause does not clear the
+ * backlog, a thread of the host is stalled, and reading continues until that thread has recovered.
  */
 final class ReadThrottle {
     /** The most checks, one per millisecond, in one pause. */
@@ -33,7 +33,8 @@ final class ReadThrottle {
 
     @SuppressWarnings("FutureReturnValueIgnored") // the checks end by themselves
     private void checkLater(Channel channel, int checks) {
-        channel.eventLoop().schedule(host.guarded(() -> check(channel, checks - 1)), 1, TimeUnit.MILLISECONDS);
+        channel.eventLoop()
+                .schedule(host.guarded(() -> check(channel, checks - 1)), 1, TimeUnit.MILLISECONDS);
     }
 
     private void check(Channel channel, int checksLeft) {

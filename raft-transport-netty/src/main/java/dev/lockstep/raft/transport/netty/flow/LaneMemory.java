@@ -5,11 +5,14 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 
 /**
- * Charges one lane of one peer's send queue to the host's memory budget. A nearly empty lane accepts
- * a message whatever the budget says, so slow peers cannot stop the traffic to a healthy one.
+ * Charges one lane of one peer's send queue to the host's memory budget. A nearly empty lane
+ * accepts a message whatever the budget says, so slow peers cannot stop the traffic to a healthy
+ * one.
  */
 public final class LaneMemory {
-    /** Over 10,000 votes or heartbeats. A peer that lags by more gains nothing from further ones. */
+    /**
+     * Over 10,000 votes or heartbeats. A peer that lags by more gains nothing from further ones.
+     */
     private static final int MIN_CONTROL_BYTES = 1 << 20;
 
     /** Two buffers: one that is being written, and one that is being filled. */

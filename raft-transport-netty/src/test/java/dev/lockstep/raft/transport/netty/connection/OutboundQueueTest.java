@@ -2,7 +2,6 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.LogPosition;
@@ -12,6 +11,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.transport.netty.LeakChecked;
 import dev.lockstep.raft.transport.netty.NettyOptions;
 import dev.lockstep.raft.transport.netty.Samples;
@@ -48,34 +48,35 @@ class OutboundQueueTest extends LeakChecked {
     }
 
     @Test
-void stalledPeersStayWithinTheBudgetAndLeaveHealthyOnesWorking() {
-MemoryBudget budget = new MemoryBudget(32 << 20);
-Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[1 << 20]));
-List<OutboundQueue> stalled = new ArrayList<>();
-for (int peer = 0; peer < 5; peer++) {
-OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
-stalled.add(queue);
-while (queue.offer(large)) {
-assertThat(budget.usedBytes()).isLessThan(21 << 20);
-}
-assertThat(queue.offer(HEARTBEAT)).isTrue();
-}
-long stalledBytes = budget.usedBytes();
-assertThat(stalledBytes).isGreaterThan(8 << 20);
+    void stalledPeersStayWithinTheBudgetAndLeaveHealthyOnesWorking() {
+        MemoryBudget budget = new MemoryBudget(32 << 20);
+        Envelope large = Samples.append("n1", 1, Payload.wrap(new byte[1 << 20]));
+        List<OutboundQueue> stalled = new ArrayList<>();
+        for (int peer = 0; peer < 5; peer++) {
+            OutboundQueue queue =
+                    new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
+            stalled.add(queue);
+            while (queue.offer(large)) {
+                assertThat(budget.usedBytes()).isLessThan(21 << 20);
+            }
+            assertThat(queue.offer(HEARTBEAT)).isTrue();
+        }
+        long stalledBytes = budget.usedBytes();
+        assertThat(stalledBytes).isGreaterThan(8 << 20);
 
-OutboundQueue healthy = new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
-for (int i = 0; i < 3; i++) {
-assertThat(healthy.offer(large)).isTrue();
-assertThat(healthy.offer(HEARTBEAT)).isTrue();
-healthy.flush();
-channel.runPendingTasks();
-assertThat(budget.usedBytes()).isEqualTo(stalledBytes);
-}
-stalled.forEach(OutboundQueue::discard);
-assertThat(budget.usedBytes()).isZero();
-}
+        OutboundQueue healthy = new OutboundQueue(channel, NettyOptions.defaults(), budget, false);
+        for (int i = 0; i < 3; i++) {
+            assertThat(healthy.offer(large)).isTrue();
+            assertThat(healthy.offer(HEARTBEAT)).isTrue();
+            healthy.flush();
+            channel.runPendingTasks();
+            assertThat(budget.usedBytes()).isEqualTo(stalledBytes);
+        }
+        stalled.forEach(OutboundQueue::discard);
+        assertThat(budget.usedBytes()).isZero();
+    }
 
-@Test
+    @Test
     void largeFrameWaitsOnTheHeapWhenDirectMemoryIsScarce() throws Exception {
         BoundedAllocator allocator = (BoundedAllocator) BoundedAllocator.forLimit(10 << 20);
         StuckSocket socket = new StuckSocket();
