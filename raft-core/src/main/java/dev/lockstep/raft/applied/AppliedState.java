@@ -17,11 +17,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AppliedState {
     private static final byte FORMAT = 1;
+
+    /** Adds the session quota. Used only while there is one, because older versions reject it. */
+    private static final byte FORMAT_WITH_QUOTA = 2;
+
     private static final int HEADER_BYTES = 1 + 8 + 8;
 
-    private final SessionTable sessions = new SessionTable();
+    private final SessionTable sessions;
     private final LogHash log = new LogHash();
     private long index;
+
+    public AppliedState() {
+        this(ResultMemory.UNLIMITED);
+    }
+
+    public AppliedState(ResultMemory memory) {
+        sessions = new SessionTable(memory);
+    }
 
     /**
      * Applies the next committed entry.
@@ -57,6 +69,16 @@ public final class AppliedState {
         return sessions.needsEntry(entryMillis, idleMillis);
     }
 
+    /** Returns the estimated heap of the sessions and their results. */
+    public long sessionBytes() {
+        return sessions.heapBytes();
+    }
+
+    /** Returns the limit on {@link #sessionBytes}, or 0 if there is none. */
+    public long sessionQuotaBytes() {
+        return sessions.quotaBytes();
+    }
+
     public int sessions() {
         return sessions.size();
     }
@@ -71,12 +93,19 @@ public final class AppliedState {
                 index, log.value(), sessions.hash(), machine.isPresent(), machine.orElse(0));
     }
 
-    /** Serializes the state for a snapshot at {@link #index}. Equal states produce equal bytes. */
+    /**
+     * Serializes the state for a snapshot at {@link #index}. Equal states produce equal bytes,
+     * unless a result was discarded.
+     */
     public Payload save() {
-        ByteBuffer bytes =
-                ByteBuffer.allocate(Math.toIntExact(HEADER_BYTES + sessions.sizeBytes()));
-        bytes.put(FORMAT).putLong(index).putLong(log.value());
+        boolean hasQuota = sessions.quotaBytes() != 0;
+        long size = HEADER_BYTES + sessions.sizeBytes() + (hasQuota ? Long.BYTES : 0);
+        ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(size));
+        bytes.put(hasQuota ? FORMAT_WITH_QUOTA : FORMAT).putLong(index).putLong(log.value());
         sessions.writeTo(bytes);
+        if (hasQuota) {
+            bytes.putLong(sessions.quotaBytes());
+        }
         return Payload.wrap(bytes.array());
     }
 
@@ -89,16 +118,19 @@ public final class AppliedState {
         ByteBuffer bytes = saved.asByteBuffer();
         try {
             byte format = bytes.get();
-            if (format != FORMAT) {
+            if (format != FORMAT && format != FORMAT_WITH_QUOTA) {
                 throw new IllegalArgumentException(
                         "the saved sessions have format "
                                 + format
-                                + "; this version reads format "
-                                + FORMAT);
+                                + "; this version reads formats up to "
+                                + FORMAT_WITH_QUOTA);
             }
             index = bytes.getLong();
             log.restore(bytes.getLong());
             sessions.readFrom(bytes);
+            if (format == FORMAT_WITH_QUOTA) {
+                sessions.quotaBytes(bytes.getLong());
+            }
         } catch (BufferUnderflowException | NegativeArraySizeException e) {
             throw new IllegalArgumentException("the saved sessions are truncated", e);
         }

@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * response to them, and they never run again. Responses at or above the watermark are retained.
  */
 final class Session {
-    private static final int HEADER_BYTES = 8 + 8 + 4 + 8 + 8 + 4;
+    /** The serialized size without the responses. */
+    static final int HEADER_BYTES = 8 + 8 + 4 + 8 + 8 + 4;
+
+    /** This object, its ID, its empty map and its entries in the table's two maps. */
+    static final int HEAP_BYTES = 256;
 
     final SessionId id;
     final int maxAnswers;
@@ -36,33 +40,17 @@ final class Session {
         return watermark == 1 && responses.isEmpty();
     }
 
-    /** Discards settled responses and returns the number of bytes freed. */
-    long raiseWatermark(long lowestUnanswered) {
+    /** Discards settled responses. */
+    void raiseWatermark(long lowestUnanswered, RetainedResults results) {
         if (lowestUnanswered <= watermark) {
-            return 0;
+            return;
         }
         watermark = lowestUnanswered;
         Map<Long, Payload> settled = responses.headMap(watermark);
-        long freed = sizeBytes(settled);
-        settled.clear();
-        return freed;
-    }
-
-    /** Returns the serialized size. */
-    long sizeBytes() {
-        return HEADER_BYTES + sizeBytes(responses);
-    }
-
-    private static long sizeBytes(Map<Long, Payload> responses) {
-        long bytes = 0;
-        for (Payload response : responses.values()) {
-            bytes += sizeBytes(response);
+        for (Payload response : settled.values()) {
+            results.remove(response);
         }
-        return bytes;
-    }
-
-    static long sizeBytes(Payload response) {
-        return Long.BYTES + Integer.BYTES + (long) response.size();
+        settled.clear();
     }
 
     @Nullable Payload responseTo(long sequence) {

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A command runs unless its sequence number is below the watermark or already has a response, or
  * its session is full or has ended. A response is retained until the client raises the watermark
- * past it. It is never evicted, because a retry would then run again.
+ * past it. It is never evicted, because a retry would then run again; a replica that has no memory
+ * for it keeps a {@link DiscardedResult}.
  */
 final class SessionTable {
     private static final int HEADER_BYTES = SessionTime.BYTES + 4;
@@ -34,8 +35,10 @@ final class SessionTable {
 
     private final long maxBytes;
 
-    /** The serialized size. */
-    private long sizeBytes = HEADER_BYTES;
+    private final RetainedResults results;
+
+    /** The limit on {@link #heapBytes}, or 0 for none. */
+    private long quotaBytes;
 
     /** Sessions by index, least recently used first. */
     private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>();
@@ -47,10 +50,19 @@ final class SessionTable {
     private final CRC32C checksum = new CRC32C();
 
     SessionTable() {
-        this(MAX_BYTES);
+        this(ResultMemory.UNLIMITED);
+    }
+
+    SessionTable(ResultMemory memory) {
+        this(MAX_BYTES, memory);
     }
 
     SessionTable(long maxBytes) {
+        this(maxBytes, ResultMemory.UNLIMITED);
+    }
+
+    private SessionTable(long maxBytes, ResultMemory memory) {
+        this.results = new RetainedResults(memory);
         this.maxBytes = maxBytes;
     }
 
@@ -94,7 +106,7 @@ final class SessionTable {
         if (earlier != null) {
             return earlier;
         }
-        if (session.isFull() || sizeBytes >= maxBytes) {
+        if (session.isFull() || !hasSpaceForResultOf(session)) {
             return emptyResponse(Outcome.FULL);
         }
         Payload response =
@@ -102,9 +114,39 @@ final class SessionTable {
         // An oversized response is returned once, and retries get FORGOTTEN.
         boolean isKept = response.size() <= maxBytes / 2;
         Payload kept = isKept ? response : emptyResponse(Outcome.FORGOTTEN);
-        session.responses.put(command.sequence(), kept);
-        sizeBytes += Session.sizeBytes(kept);
+        session.responses.put(command.sequence(), results.add(kept));
         return response;
+    }
+
+    /**
+     * The size of a result is unknown until its command has run. While small results alone fill the
+     * quota, each session may still run one command at a time, which may be a delete.
+     */
+    private boolean hasSpaceForResultOf(Session session) {
+        long countedBytes = session.responses.isEmpty() ? results.largeHeapBytes() : heapBytes();
+        return isBelowLimits(countedBytes);
+    }
+
+    private boolean isBelowLimits(long heapBytes) {
+        return replicatedSizeBytes() < maxBytes && (quotaBytes == 0 || heapBytes < quotaBytes);
+    }
+
+    /** Returns the estimated heap of the table. It is the same on all replicas. */
+    long heapBytes() {
+        return sessionHeapBytes() + results.heapBytes();
+    }
+
+    private long sessionHeapBytes() {
+        return (long) sessions.size() * Session.HEAP_BYTES;
+    }
+
+    long quotaBytes() {
+        return quotaBytes;
+    }
+
+    /** Sets the quota. An empty table has none, so that older versions can read its snapshot. */
+    void quotaBytes(long bytes) {
+        quotaBytes = sessions.isEmpty() ? 0 : bytes;
     }
 
     /** Applies a {@link SessionChange} and returns the encoded response. */
@@ -129,6 +171,9 @@ final class SessionTable {
             time.timeout(expire.idleMillis());
             expire(time.nowMillis(), expire.idleMillis());
             return emptyResponse(Outcome.DONE);
+        } else if (change instanceof SessionChange.Quota quota) {
+            quotaBytes(quota.bytes());
+            return emptyResponse(Outcome.DONE);
         }
         return emptyResponse(Outcome.MALFORMED);
     }
@@ -137,7 +182,7 @@ final class SessionTable {
         time.timeout(open.idleMillis());
         Session session = byNonce.get(open.nonce());
         if (session == null || !session.isUnused()) {
-            if (sessions.size() >= open.maxSessions() || sizeBytes >= maxBytes) {
+            if (sessions.size() >= open.maxSessions() || !isBelowLimits(sessionHeapBytes())) {
                 return emptyResponse(Outcome.TOO_MANY_SESSIONS);
             }
             SessionId id = new SessionId(entry.index(), open.nonce());
@@ -167,14 +212,13 @@ final class SessionTable {
     }
 
     private void use(Session session, long lowestUnanswered) {
-        sizeBytes -= session.raiseWatermark(lowestUnanswered);
+        session.raiseWatermark(lowestUnanswered, results);
         session.usedMillis = time.nowMillis();
         sessions.remove(session.id.index());
         sessions.put(session.id.index(), session);
     }
 
     private void add(Session session) {
-        sizeBytes += session.sizeBytes();
         sessions.put(session.id.index(), session);
         Session other = byNonce.get(session.id.nonce());
         if (other == null || other.id.index() < session.id.index()) {
@@ -183,9 +227,10 @@ final class SessionTable {
     }
 
     private void remove(Session session) {
-        sizeBytes -= session.sizeBytes();
+        session.responses.values().forEach(results::remove);
         sessions.remove(session.id.index());
         byNonce.remove(session.id.nonce(), session);
+        quotaBytes(quotaBytes);
     }
 
     private static Payload emptyResponse(Outcome outcome) {
@@ -199,12 +244,18 @@ final class SessionTable {
         for (Session session : sessions.values()) {
             hash = session.hash(hash, checksum);
         }
-        return hash;
+        return quotaBytes == 0 ? hash : Mix.of(hash, quotaBytes);
     }
 
     /** Returns the number of bytes that {@link #writeTo} writes. */
     long sizeBytes() {
-        return sizeBytes;
+        return replicatedSizeBytes() - results.discardedBytes();
+    }
+
+    private long replicatedSizeBytes() {
+        return HEADER_BYTES
+                + (long) sessions.size() * Session.HEADER_BYTES
+                + results.serializedBytes();
     }
 
     /** Serializes deterministically: sessions in order of use, responses by sequence number. */
@@ -224,9 +275,10 @@ final class SessionTable {
 
     /** Replaces the table's contents with the output of {@link #writeTo}. */
     void readFrom(ByteBuffer bytes) {
+        sessions.values().forEach(session -> session.responses.values().forEach(results::remove));
         sessions.clear();
         byNonce.clear();
-        sizeBytes = HEADER_BYTES;
+        quotaBytes = 0;
         time.readFrom(bytes);
         for (int left = bytes.getInt(); left > 0; left--) {
             SessionId id = new SessionId(bytes.getLong(), bytes.getLong());
@@ -239,7 +291,7 @@ final class SessionTable {
                 }
                 byte[] response = new byte[size];
                 bytes.get(response);
-                session.responses.put(sequence, Payload.wrap(response));
+                session.responses.put(sequence, results.add(Payload.wrap(response)));
             }
             add(session);
         }

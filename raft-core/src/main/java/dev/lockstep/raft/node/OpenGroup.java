@@ -3,9 +3,11 @@ package dev.lockstep.raft.node;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
@@ -109,6 +111,16 @@ final class OpenGroup implements RaftGroup {
     @Override
     public int lowestApplicationVersion() {
         return attributes.lowestApplicationVersion(handle.view().configuration());
+    }
+
+    @Override
+    public MemberCapabilities capabilities() {
+        return attributes.capabilities(handle.view().configuration());
+    }
+
+    @Override
+    public QuotaUse sessionQuota() {
+        return handle.view().sessionUse();
     }
 
     @Override

@@ -1,11 +1,13 @@
 package dev.lockstep.raft.node;
 
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -192,6 +194,19 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default int lowestApplicationVersion() {
         return 0;
+    }
+
+    /**
+     * Returns the Lockstep features that all members support, and their smallest memory budget.
+     * Does not block. The rules of {@link #lowestApplicationVersion} apply.
+     */
+    default MemberCapabilities capabilities() {
+        return new MemberCapabilities(0, Long.MAX_VALUE);
+    }
+
+    /** Returns the size and quota of the sessions and their retained results. Does not block. */
+    default QuotaUse sessionQuota() {
+        return QuotaUse.NONE;
     }
 
     /**

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime;
 import dev.lockstep.raft.message.AttributesReply;
 import dev.lockstep.raft.message.RequestAttributes;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
@@ -38,6 +39,7 @@ public final class AttributeExchange {
     private final ReplicaId self;
     private final SplittableRandom ids;
     private final Map<NodeId, Peer> peers = new ConcurrentSkipListMap<>();
+    private final LibraryAttributes library;
     private volatile HostAttributes own;
     private long version;
 
@@ -47,6 +49,9 @@ public final class AttributeExchange {
 
         /** Valid for one connection only: an unreachable host may return on older code. */
         volatile int applicationVersion;
+
+        /** Like the application version, the feature level is valid for one connection only. */
+        volatile LibraryAttributes library = LibraryAttributes.UNKNOWN;
 
         boolean connected;
         long announcedVersion = NONE;
@@ -62,7 +67,8 @@ public final class AttributeExchange {
         this.self = new ReplicaId(identity.node(), identity.incarnation());
         this.ids = new SplittableRandom(identity.bootNonce() ^ identity.incarnation().hashCode());
         this.own = initial;
-        this.version = initial.values().isEmpty() ? NONE : nextId();
+        this.version = nextId();
+        this.library = LibraryAttributes.own(host.budget().limitBytes());
     }
 
     /** Sets one of this host's attributes, or removes it if the value is empty. */
@@ -102,6 +108,26 @@ public final class AttributeExchange {
         return lowest;
     }
 
+    /** Returns the lowest feature level and memory budget of this host and the members. */
+    public MemberCapabilities capabilities(@Nullable Configuration members) {
+        long memoryBytes = library.memoryBytes();
+        if (members == null) {
+            return new MemberCapabilities(0, memoryBytes);
+        }
+        int level = members.committed() ? library.featureLevel() : 0;
+        for (ReplicaId member : members.membership().replicas()) {
+            if (!member.node().equals(self.node())) {
+                Peer peer = peers.get(member.node());
+                LibraryAttributes theirs = peer == null ? LibraryAttributes.UNKNOWN : peer.library;
+                level = Math.min(level, theirs.featureLevel());
+                if (!member.isWitness()) {
+                    memoryBytes = Math.min(memoryBytes, theirs.memoryBytes());
+                }
+            }
+        }
+        return new MemberCapabilities(level, memoryBytes);
+    }
+
     private void announce() {
         version = nextId();
         peers.values().forEach(this::request);
@@ -112,20 +138,24 @@ public final class AttributeExchange {
         peer.connected = true;
         peer.applicationVersion = 0;
         peer.attributes = Map.of(); // it may have restarted, on a version that never replies
-        if (version != NONE || peer.announcedVersion != NONE) {
-            request(peer);
-        }
+        peer.library = LibraryAttributes.UNKNOWN;
+        request(peer);
     }
 
     void disconnected(NodeId node) {
         Peer peer = peer(node);
         peer.connected = false;
         peer.applicationVersion = 0;
+        peer.library = new LibraryAttributes(0, peer.library.memoryBytes());
         peer.pendingRequest = NONE;
     }
 
     void onRequest(NodeId from, RequestAttributes request) {
-        host.send(from, self, NO_GROUP, new AttributesReply(request.id(), own.values()));
+        host.send(
+                from,
+                self,
+                NO_GROUP,
+                new AttributesReply(request.id(), library.addTo(own.values())));
         Peer peer = peer(from);
         // A delayed request from before the peer's first announcement must not undo it.
         if (request.version() != NONE && request.version() != peer.announcedVersion) {
@@ -138,7 +168,8 @@ public final class AttributeExchange {
         Peer peer = peer(from);
         if (peer.pendingRequest != NONE && reply.id() == peer.pendingRequest) {
             peer.pendingRequest = NONE;
-            peer.attributes = reply.attributes();
+            peer.attributes = LibraryAttributes.removeFrom(reply.attributes());
+            peer.library = LibraryAttributes.in(reply.attributes());
             peer.applicationVersion = HostAttributes.applicationVersionIn(reply.attributes());
         }
     }

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.ResultRelease;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +29,7 @@ final class RemoteSession implements RaftSession {
 
     // Guarded by this.
     private final TreeSet<Long> unanswered = new TreeSet<>();
+    private final ResultRelease release = new ResultRelease();
     private long lastSequence;
     private long keptAliveNanos = System.nanoTime();
     private @Nullable NotDone rejection;
@@ -60,6 +62,9 @@ final class RemoteSession implements RaftSession {
                                     + opened.maxAnswers()
                                     + " commands (maxSessionAnswers) since its oldest pending one; nothing was done. Try again when that command has completed"));
         }
+        if (unanswered.isEmpty()) {
+            release.reported();
+        }
         long sequence = ++lastSequence;
         unanswered.add(sequence);
         return client.call(
@@ -78,6 +83,12 @@ final class RemoteSession implements RaftSession {
     private synchronized void answered(long sequence, Response response) {
         unanswered.remove(sequence);
         observe(response);
+        if (response instanceof Response.Result result) {
+            release.received(result.value().answer().size());
+        }
+        if (unanswered.isEmpty() && release.isDueNow()) {
+            client.loop().execute(() -> keepAliveIfDue(System.nanoTime()));
+        }
     }
 
     private synchronized void observe(Response response) {
@@ -95,10 +106,18 @@ final class RemoteSession implements RaftSession {
     }
 
     synchronized void keepAliveIfDue(long nowNanos) {
-        if (!ended
-                && nowNanos - keptAliveNanos
-                        >= TimeUnit.MILLISECONDS.toNanos(opened.timeoutMillis())
-                                / KEEP_ALIVES_PER_TIMEOUT) {
+        long elapsedNanos = nowNanos - keptAliveNanos;
+        boolean releases =
+                unanswered.isEmpty()
+                        && (release.isDueNow()
+                                || (release.isDueSoon()
+                                        && elapsedNanos >= ResultRelease.DELAY_NANOS));
+        long intervalNanos =
+                TimeUnit.MILLISECONDS.toNanos(opened.timeoutMillis()) / KEEP_ALIVES_PER_TIMEOUT;
+        if (!ended && (releases || elapsedNanos >= intervalNanos)) {
+            if (unanswered.isEmpty()) {
+                release.reported();
+            }
             keptAliveNanos = nowNanos;
             client.start(
                     new Call(

@@ -4,12 +4,14 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.time.LogClock;
 import dev.lockstep.raft.spi.Clock;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * thread writes the applied index.
  */
 public final class GroupView {
+    private volatile Supplier<QuotaUse> sessionUse = () -> QuotaUse.NONE;
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
     private volatile @Nullable UUID history;
@@ -183,5 +186,13 @@ public final class GroupView {
     public void halted(Fault fault, long term) {
         lastFault = fault;
         roleView = new RoleView(Role.HALTED, term, null, fault);
+    }
+
+    public QuotaUse sessionUse() {
+        return sessionUse.get();
+    }
+
+    public void sessionUse(Supplier<QuotaUse> source) {
+        sessionUse = source;
     }
 }

@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.spi.ResultRelease;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -41,6 +42,8 @@ public final class SessionHandle {
      */
     private final TreeSet<Long> unanswered = new TreeSet<>();
 
+    private final ResultRelease release = new ResultRelease();
+    private boolean releaseScheduled;
     private long lastSequence;
     private boolean used = true;
     private @Nullable NotDone rejection;
@@ -103,6 +106,9 @@ public final class SessionHandle {
             if (refusal != null) {
                 return CompletableFuture.failedFuture(refusal);
             }
+            if (unanswered.isEmpty()) {
+                release.reported();
+            }
             long sequence = ++lastSequence;
             unanswered.add(sequence);
             numbered = new SessionCommand(id, sequence, unanswered.first(), command);
@@ -113,11 +119,11 @@ public final class SessionHandle {
                             numbered, new Numbered(completion, numbered.sequence()), 0, 0, 0);
             if (refusal != null) {
                 // At once, so that a caller who retries can hold back its later commands.
-                ended(numbered.sequence(), false, false);
+                ended(numbered.sequence(), null, false);
                 future.future().completeExceptionally(refusal);
             }
         } catch (Throwable e) {
-            ended(numbered.sequence(), false, false); // no completion will release it
+            ended(numbered.sequence(), null, false); // no completion will release it
             throw e;
         }
         return future.future();
@@ -170,38 +176,76 @@ public final class SessionHandle {
 
         @Override
         public void done(long index, Payload result) {
-            ended(sequence, true, false);
+            ended(sequence, result, false);
             next.done(index, result);
         }
 
         @Override
         public void notDone(NotDone cause) {
-            ended(sequence, false, cause.reason() == NotDone.Reason.SESSION_EXPIRED);
+            ended(sequence, null, cause.reason() == NotDone.Reason.SESSION_EXPIRED);
             next.notDone(cause);
         }
 
         @Override
         public void unknown(OutcomeUnknown cause) {
-            ended(sequence, false, cause instanceof SessionExpired);
+            ended(sequence, null, cause instanceof SessionExpired);
             next.unknown(cause);
         }
     }
 
-    private void ended(long sequence, boolean done, boolean expired) {
+    private void ended(long sequence, @Nullable Payload result, boolean expired) {
         boolean last;
+        boolean releaseNow;
+        boolean releaseSoon;
         synchronized (this) {
             if (!unanswered.remove(sequence)) {
                 return; // more than one attempt got a result
             }
-            used |= done;
+            if (result != null) {
+                used = true;
+                release.received(result.size());
+            }
             if (expired && rejection == null) {
                 rejection = expired();
             }
             last = closing && unanswered.isEmpty();
+            releaseNow = hasResultsToRelease() && release.isDueNow();
+            releaseSoon = hasResultsToRelease() && !releaseNow && !releaseScheduled;
+            releaseScheduled |= releaseSoon;
         }
         if (last) {
             proposeClose();
+        } else if (releaseNow) {
+            releaseResults();
+        } else if (releaseSoon) {
+            group.coreLoop().post(this::releaseResultsLater);
         }
+    }
+
+    private synchronized boolean hasResultsToRelease() {
+        return rejection == null && unanswered.isEmpty() && release.isDueSoon();
+    }
+
+    private void releaseResultsLater() {
+        group.coreLoop()
+                .after(
+                        ResultRelease.DELAY_NANOS,
+                        () -> {
+                            synchronized (this) {
+                                releaseScheduled = false;
+                            }
+                            releaseResults();
+                        });
+    }
+
+    private void releaseResults() {
+        synchronized (this) {
+            if (!hasResultsToRelease()) {
+                return;
+            }
+            release.reported();
+        }
+        sendKeepAlive(keepAliveIntervalNanos());
     }
 
     private NotDone expired() {

@@ -1,0 +1,33 @@
+package dev.lockstep.raft.model;
+
+/**
+ * What all members of a group can do, as far as one host knows. Use it to decide what to propose,
+ * and never in a state machine: replicas get different results.
+ *
+ * @param featureLevel the lowest feature level of the members' Lockstep versions. It is 0 if a
+ *     member predates feature levels or is not connected, or if the configuration is not known to
+ *     be committed. Application versions are independent of it
+ * @param memoryBytes the smallest known memory budget of this host and the members that hold state
+ */
+public record MemberCapabilities(int featureLevel, long memoryBytes) {
+    /** The level that adds the quotas of session results and of coordination groups. */
+    public static final int QUOTAS = 1;
+
+    /** The level of this version. It rises with each log entry that older versions cannot apply. */
+    public static final int CURRENT_LEVEL = QUOTAS;
+
+    /** Returns whether every member can apply the entries that a feature level added. */
+    public boolean supports(int level) {
+        return featureLevel >= level;
+    }
+
+    /**
+     * Returns the quota that a leader may set. A member that is not connected may be the smallest,
+     * or return on an older version, so it prevents a first quota and an increase.
+     *
+     * @param currentBytes the quota in force, or 0 for none
+     */
+    public long allowedQuota(long currentBytes, long wantedBytes) {
+        return supports(QUOTAS) ? wantedBytes : Math.min(currentBytes, wantedBytes);
+    }
+}

@@ -1,0 +1,136 @@
+package dev.lockstep.raft.runtime.apply;
+
+import dev.lockstep.raft.applied.ResultMemory;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.MemberCapabilities;
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Bounds the session results of all groups of a host, in two steps. Thread-safe.
+ *
+ * <p>The groups that have sessions share a quarter of the smallest member's budget equally, as
+ * replicated quotas that refuse commands. A group gets its quota only when it nears it, because
+ * older versions cannot follow a log that has one.
+ *
+ * <p>A quota arrives too late for a burst, is exceeded by one result per group, and cannot be set
+ * while a member is old or down. The host therefore also has a local limit, beyond which it runs a
+ * command and returns its result, but does not retain the result for a retry.
+ */
+public final class SessionMemory {
+    /** A collector may give an array of this size whole regions, which can double its cost. */
+    private static final int HUGE_BYTES = 512 * 1024;
+
+    /** Leaves space for a few sessions however many groups there are. */
+    private static final long MIN_QUOTA_BYTES = 4096;
+
+    private final long limitBytes;
+    private final Function<@Nullable Configuration, MemberCapabilities> members;
+    private final AtomicLong retainedBytes = new AtomicLong();
+    private final AtomicLong usedBytes = new AtomicLong();
+    private final AtomicInteger groupsWithSessions = new AtomicInteger();
+
+    public SessionMemory(
+            long budgetBytes, Function<@Nullable Configuration, MemberCapabilities> members) {
+        this.limitBytes = budgetBytes / 4 * 3;
+        this.members = members;
+    }
+
+    /** Opens a replica's part. {@code applied} runs after each batch that leaves sessions open. */
+    public Share newShare(Runnable applied) {
+        return new Share(applied);
+    }
+
+    private static long costOf(int size) {
+        return size < HUGE_BYTES ? size : 2L * size;
+    }
+
+    /** One replica's part. */
+    public final class Share implements ResultMemory {
+        private final Runnable applied;
+        private long ownRetainedBytes;
+        private boolean closed;
+        private volatile long ownUsedBytes;
+        private volatile long quotaBytes;
+
+        private Share(Runnable applied) {
+            this.applied = applied;
+        }
+
+        @Override
+        public synchronized boolean tryRetain(int size) {
+            long cost = costOf(size);
+            if (closed) {
+                return true; // at most the running batch
+            }
+            // The first result fits whatever its size.
+            if (retainedBytes.getAndAdd(cost) >= limitBytes) {
+                retainedBytes.addAndGet(-cost);
+                return false;
+            }
+            ownRetainedBytes += cost;
+            return true;
+        }
+
+        @Override
+        public synchronized void release(int size) {
+            if (!closed) {
+                ownRetainedBytes -= costOf(size);
+                retainedBytes.addAndGet(-costOf(size));
+            }
+        }
+
+        /** Records the replicated state after a batch or a restore. Called on the apply thread. */
+        void update(long used, long quota) {
+            if (used != ownUsedBytes || quota != quotaBytes) {
+                publish(used, quota);
+            }
+            if (used != 0) {
+                applied.run();
+            }
+        }
+
+        private synchronized void publish(long used, long quota) {
+            if (!closed) {
+                usedBytes.addAndGet(used - ownUsedBytes);
+                groupsWithSessions.addAndGet(Long.signum(used) - Long.signum(ownUsedBytes));
+                ownUsedBytes = used;
+                quotaBytes = quota;
+            }
+        }
+
+        public long usedBytes() {
+            return ownUsedBytes;
+        }
+
+        public QuotaUse use() {
+            return new QuotaUse(ownUsedBytes, quotaBytes);
+        }
+
+        /** Returns the quota that the group should have, or 0 for none. */
+        public long wantedQuotaBytes(@Nullable Configuration configuration) {
+            MemberCapabilities all = members.apply(configuration);
+            long totalBytes = all.memoryBytes() / 4;
+            // Rounded up to a power of two, so that the quotas seldom change.
+            int shares = Integer.highestOneBit(Math.max(1, 2 * groupsWithSessions.get() - 1));
+            long shareBytes = Math.max(MIN_QUOTA_BYTES, totalBytes / shares);
+            long current = quotaBytes;
+            boolean needed =
+                    current != 0
+                            || (usedBytes.get() >= totalBytes / 2
+                                    && ownUsedBytes >= shareBytes / 2);
+            return needed ? all.allowedQuota(current, shareBytes) : 0;
+        }
+
+        /** Returns the replica's memory to the host. */
+        synchronized void close() {
+            publish(0, 0);
+            retainedBytes.addAndGet(-ownRetainedBytes);
+            ownRetainedBytes = 0;
+            closed = true;
+        }
+    }
+}

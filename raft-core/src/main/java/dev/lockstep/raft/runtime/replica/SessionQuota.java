@@ -1,0 +1,75 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.applied.SessionChange;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.apply.SessionMemory;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import org.slf4j.Logger;
+
+/** Decides when the leader proposes a group's session quota. Confined to the apply thread. */
+public final class SessionQuota {
+    private static final Logger LOG = Loggers.of(SessionQuota.class);
+
+    // A check is due after this time or this growth.
+    private static final long CHECK_NANOS = 10_000_000;
+    private static final long CHECK_BYTES = 64 * 1024;
+
+    /** The pause before a proposal is repeated or a quota is raised. */
+    private static final long PAUSE_NANOS = 1_000_000_000;
+
+    private final Replica replica;
+    private final SessionMemory.Share share;
+    private long nextCheckNanos = Long.MIN_VALUE;
+    private long checkedBytes;
+    private long pausedUntilNanos = Long.MIN_VALUE;
+    private long proposedBytes;
+
+    private SessionQuota(Replica replica, SessionMemory memory) {
+        this.replica = replica;
+        this.share = memory.newShare(this::check);
+    }
+
+    /** Bounds a new replica's session results. Called before it receives any event. */
+    public static void install(Replica replica, SessionMemory memory) {
+        SessionQuota quota = new SessionQuota(replica, memory);
+        replica.view.sessionUse(quota.share::use);
+    }
+
+    private void check() {
+        long nowNanos = replica.host.clock().nanoTime();
+        long usedBytes = share.usedBytes();
+        if (replica.view.roleView().role() != Role.LEADER
+                || (nowNanos < nextCheckNanos && usedBytes < checkedBytes + CHECK_BYTES)) {
+            return;
+        }
+        nextCheckNanos = nowNanos + CHECK_NANOS;
+        checkedBytes = usedBytes;
+        long current = share.use().quotaBytes();
+        long wanted = share.wantedQuotaBytes(replica.view.configuration());
+        if (wanted == 0
+                || wanted == current
+                || (nowNanos < pausedUntilNanos && wanted >= proposedBytes)) {
+            return;
+        }
+        proposedBytes = wanted;
+        pausedUntilNanos = nowNanos + PAUSE_NANOS;
+        replica.post(() -> propose(wanted, current == 0));
+    }
+
+    /** Runs on the core loop. */
+    private void propose(long bytes, boolean isFirst) {
+        if (!replica.leads()) {
+            return;
+        }
+        if (isFirst) {
+            replica.log()
+                    .info(
+                            LOG,
+                            "Limiting the session results of group {} to {} bytes. Its members cannot "
+                                    + "return to a version without quotas while the limit is in force",
+                            replica.group,
+                            bytes);
+        }
+        replica.handle.proposeExpiry(replica, new SessionChange.Quota(bytes).encode());
+    }
+}
