@@ -4,7 +4,7 @@ package dev.lockstep.raft.model;
  * The size of some replicated state on one replica, and its quota.
  *
  * @param usedBytes the estimated heap that the state takes
- * @param quotaBytes the replicated quota, or 0 while the state is too small to need one
+ * @param quotaBytes the limit, or 0 while the state is too small to need one
  */
 public record QuotaUse(long usedBytes, long quotaBytes) {
     /** No state and no quota. */

@@ -10,12 +10,14 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.DurableStateOpener;
+import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.apply.WitnessStateMachine;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
+import dev.lockstep.raft.runtime.replica.SessionQuota;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.DurableStateMachine;
 import dev.lockstep.raft.spi.EventLoop;
@@ -53,6 +55,7 @@ final class GroupOpener {
     private final EventLoop readLoop;
     private final EventLoop receiveLoop;
     private final Clock clock;
+    private final SessionMemory sessionMemory;
     private final RaftListener listener;
     private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -96,6 +99,7 @@ final class GroupOpener {
             EventLoop readLoop,
             EventLoop receiveLoop,
             Clock clock,
+            SessionMemory sessionMemory,
             RaftListener listener) {
         this.store = store;
         this.writer = writer;
@@ -103,6 +107,7 @@ final class GroupOpener {
         this.readLoop = readLoop;
         this.receiveLoop = receiveLoop;
         this.clock = clock;
+        this.sessionMemory = sessionMemory;
         this.listener = listener;
     }
 
@@ -275,6 +280,7 @@ final class GroupOpener {
                             request.handle(),
                             options,
                             request.handle().lifecycle().listeners().after(listener));
+            SessionQuota.install(replica, sessionMemory);
             SnapshotMeta snapshot = recovered.snapshot();
             if (snapshot != null) {
                 replica.restore(snapshot);

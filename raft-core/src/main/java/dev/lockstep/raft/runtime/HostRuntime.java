@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
+import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.ApplicationExecutor;
 import dev.lockstep.raft.runtime.loop.Callbacks;
@@ -210,6 +211,8 @@ public final class HostRuntime {
                         logEvents,
                         metrics,
                         spans);
+        attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
+        SessionMemory sessions = new SessionMemory(memory.limitBytes(), attributes::capabilities);
         groups =
                 new HostGroups(
                         open,
@@ -224,9 +227,15 @@ public final class HostRuntime {
                         receiveLoop,
                         placement,
                         new GroupOpener(
-                                store, writer, logLoop, readLoop, receiveLoop, clock, listener));
+                                store,
+                                writer,
+                                logLoop,
+                                readLoop,
+                                receiveLoop,
+                                clock,
+                                sessions,
+                                listener));
         drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
-        attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
         transport.start(
                 store.identity(),
                 parts.peers(),

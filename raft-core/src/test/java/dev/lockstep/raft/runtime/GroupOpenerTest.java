@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
@@ -22,6 +23,7 @@ import dev.lockstep.raft.runtime.admin.Waiter;
 import dev.lockstep.raft.runtime.apply.ApplyLoops;
 import dev.lockstep.raft.runtime.apply.ProposalValidator;
 import dev.lockstep.raft.runtime.apply.QueryLoops;
+import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.FlightRecorder;
@@ -77,7 +79,15 @@ class GroupOpenerTest {
             new GroupCommitWriter(
                     store, loop, clock, 1, new Disk(), RaftMetrics.NONE, FlightRecorder::noSync);
     private final GroupOpener openings =
-            new GroupOpener(store, writer, loop, loop, loop, clock, new RaftListener() {});
+            new GroupOpener(
+                    store,
+                    writer,
+                    loop,
+                    loop,
+                    loop,
+                    clock,
+                    new SessionMemory(1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
+                    new RaftListener() {});
 
     /** Listeners cannot make an effect fail, so the clock throws while a role change runs. */
     private long now() {

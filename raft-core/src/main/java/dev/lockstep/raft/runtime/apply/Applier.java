@@ -56,7 +56,8 @@ public final class Applier {
     private final Clock clock;
     private final RaftMetrics metrics;
     private final QueryRunner queries;
-    private final AppliedState state = new AppliedState();
+    private AppliedState state = new AppliedState();
+    private SessionMemory.@Nullable Share sessionMemory;
     private final UnaryOperator<Payload> machineAtCurrent = this::runMachine;
 
     /** The entry being applied. */
@@ -130,6 +131,12 @@ public final class Applier {
                         () -> appliedIndex);
     }
 
+    /** Bounds the memory of session results. Called before the first entry or snapshot. */
+    public void limitSessions(SessionMemory.Share share) {
+        sessionMemory = share;
+        state = new AppliedState(share);
+    }
+
     public QueryRunner queries() {
         return queries;
     }
@@ -151,6 +158,9 @@ public final class Applier {
     /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */
     public void close() {
         closed = true;
+        if (sessionMemory != null) {
+            sessionMemory.close();
+        }
     }
 
     /** Also ends the running batch and snapshot, because the host has failed. Thread-safe. */
@@ -247,7 +257,7 @@ public final class Applier {
                 appliedIndex = Math.max(reached, meta.position().index());
                 nextIndex = 0;
                 events.skipTo(appliedIndex);
-                hasSessions = state.sessions() > 0;
+                publishSessions();
                 then.run();
             } else {
                 stopped = true;
@@ -305,9 +315,16 @@ public final class Applier {
             load.progressed(endNanos);
         }
         if (!stopped) {
-            hasSessions = state.sessions() > 0;
+            publishSessions();
             events.applied(appliedIndex);
             applied.accept(entries.get(entries.size() - 1).index());
+        }
+    }
+
+    private void publishSessions() {
+        hasSessions = state.sessions() > 0;
+        if (sessionMemory != null) {
+            sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
         }
     }
 

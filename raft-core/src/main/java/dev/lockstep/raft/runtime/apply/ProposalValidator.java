@@ -25,6 +25,9 @@ public final class ProposalValidator {
             machine.validateProposal(command);
             return null;
         } catch (Throwable e) {
+            if (e instanceof NotDone explained && explained.reason() == NotDone.Reason.REFUSED) {
+                return explained;
+            }
             // Malformed input can exhaust a decoder's stack or heap. No state has changed, so
             // the host can continue.
             NotDone refusal =

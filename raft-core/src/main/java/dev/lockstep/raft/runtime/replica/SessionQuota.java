@@ -32,6 +32,7 @@ public final class SessionQuota {
     /** Bounds a new replica's session results. Called before it receives any event. */
     public static void install(Replica replica, SessionMemory memory) {
         SessionQuota quota = new SessionQuota(replica, memory);
+        replica.applier.limitSessions(quota.share);
         replica.view.sessionUse(quota.share::use);
     }
 

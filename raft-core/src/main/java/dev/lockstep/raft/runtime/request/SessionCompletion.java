@@ -63,13 +63,13 @@ public final class SessionCompletion implements Completion {
                     didNotRun(
                             NotDone.Reason.SESSION_FULL,
                             "the limit on retained results was reached for this "
-                                    + "session (maxSessionAnswers) or for the group (1 GiB), "
+                                    + "session (maxSessionAnswers) or for the group (its quota, a share of the smallest memory budget), "
                                     + "because clients are still waiting for older results");
             case FORGOTTEN ->
                     next.unknown(
                             new OutcomeUnknown(
-                                    "the client has released this sequence number, so "
-                                            + "its result was discarded; the command did not run "
+                                    "the result was discarded, because the client has released this "
+                                            + "sequence number or the replica had no memory for it; the command did not run "
                                             + "now, but an earlier attempt may have"));
             case TOO_MANY_SESSIONS ->
                     didNotRun(
@@ -77,7 +77,7 @@ public final class SessionCompletion implements Completion {
                             "group "
                                     + group
                                     + " has reached its limit on sessions (maxSessions) or "
-                                    + "retained results (1 GiB): close some sessions, or wait "
+                                    + "their quota of memory: close some sessions, or wait "
                                     + "for idle ones to expire");
             case MALFORMED ->
                     didNotRun(

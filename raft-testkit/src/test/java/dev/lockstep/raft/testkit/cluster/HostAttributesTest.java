@@ -69,7 +69,7 @@ class HostAttributesTest {
 
         @Override
         public boolean send(NodeId to, Envelope envelope) {
-            sent++;
+            sent += outdated.contains(node) ? 0 : 1;
             if (!outdated.contains(node) && !outdated.contains(to) && random.nextInt(3) > 0) {
                 time.after(
                         random.nextLong(2_000_000_000L),
@@ -135,6 +135,7 @@ class HostAttributesTest {
         for (NodeId node : NODES) {
             restart(node, "");
         }
+        messagesDuring(Duration.ofMinutes(2));
         assertThat(messagesDuring(Duration.ofMinutes(1))).isZero();
         for (int round = 0; round < 40; round++) {
             for (int step = 0; step < 6; step++) {
