@@ -4,9 +4,13 @@ import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
+import dev.lockstep.raft.coordination.client.QuotaKeeper;
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
 import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.Quota;
+import dev.lockstep.raft.coordination.state.QuotaPool;
 import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
@@ -14,6 +18,9 @@ import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Workers;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -46,11 +53,17 @@ public final class Coordination implements AutoCloseable {
     private final LeaseKeeper keeper;
     private final Permits permits;
     private final @Nullable RaftGroup replica;
+    private final @Nullable Quota quota;
     private final Map<QueueLock.Holder, QueueLock.Hold> holds = new ConcurrentHashMap<>();
     private final AtomicBoolean closing = new AtomicBoolean();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-    private Coordination(Builder builder, GroupClient group, @Nullable RaftGroup replica) {
+    private Coordination(
+            Builder builder,
+            GroupClient group,
+            @Nullable RaftGroup replica,
+            @Nullable Quota quota) {
+        this.quota = quota;
         this.group = group;
         this.replica = replica;
         connection = new Connection(group, builder.clock, builder.workers);
@@ -105,6 +118,26 @@ public final class Coordination implements AutoCloseable {
     private CompletableFuture<Lease> grant(Duration ttl, CompletableFuture<?> abandoned) {
         return keeper.grant(LeaseTable.checkTtl(ttl), abandoned)
                 .thenApply(lease -> new ClientLease(connection, keeper, lease));
+    }
+
+    /**
+     * Returns the size and limit of the state on this member, under the keys {@code data} (maps and
+     * atomic longs), {@code leases} (with holders and waiters) and {@code rate_limiters}. A call
+     * that would exceed a limit fails with {@code NotDone} ({@code REFUSED}). Does not block.
+     *
+     * @return an empty map if this client is not a member
+     */
+    public Map<String, QuotaUse> quotas() {
+        Map<String, QuotaUse> uses = new LinkedHashMap<>();
+        if (quota != null) {
+            for (QuotaPool pool : QuotaPool.values()) {
+                uses.put(
+                        pool.name().toLowerCase(Locale.ROOT),
+                        new QuotaUse(
+                                quota.usedBytes(pool), pool.limitBytes(quota.effectiveBytes())));
+            }
+        }
+        return Collections.unmodifiableMap(uses);
     }
 
     /** Returns a lock. Objects of this client with the same name share their hold counts. */
@@ -231,13 +264,13 @@ public final class Coordination implements AutoCloseable {
 
         /** Opens the host's replica with {@link RaftHost#open}, without waiting for a leader. */
         public Coordination open(RaftHost host) {
-            CoordinationMachine machine = new CoordinationMachine();
+            CoordinationMachine machine = machineFor(host);
             return member(host.open(group, machine), machine);
         }
 
         /** Adds the host to an existing group with {@link RaftHost#join}. */
         public Coordination join(RaftHost host) {
-            CoordinationMachine machine = new CoordinationMachine();
+            CoordinationMachine machine = machineFor(host);
             return member(host.join(group, machine), machine);
         }
 
@@ -245,13 +278,20 @@ public final class Coordination implements AutoCloseable {
          * Uses a local or remote group that its members have opened. Closing leaves the group open.
          */
         public Coordination connect(GroupClient client) {
-            return new Coordination(this, Objects.requireNonNull(client, "client"), null);
+            return new Coordination(this, Objects.requireNonNull(client, "client"), null, null);
+        }
+
+        private static CoordinationMachine machineFor(RaftHost host) {
+            CoordinationMachine machine = new CoordinationMachine();
+            machine.quota().limitLocally(host.memory().limitBytes());
+            return machine;
         }
 
         Coordination member(RaftGroup replica, CoordinationMachine machine) {
-            Coordination coordination = new Coordination(this, replica, replica);
+            Coordination coordination = new Coordination(this, replica, replica, machine.quota());
             Connection connection = coordination.connection;
             connection.loop().execute(new LeaseReaper(connection, replica, machine.leases())::run);
+            connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
             Connection.always(replica.stopped(), coordination::startClosing);
             return coordination;
         }

@@ -7,8 +7,9 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Holds the token buckets that are not full. A token is {@code periodMillis} units, and each
@@ -27,7 +28,11 @@ public final class BucketTable implements Structure {
                     .thenComparingInt(RateLimit::refill)
                     .thenComparingLong(RateLimit::periodMillis);
 
-    private final Map<RateLimit, Bucket> buckets = new TreeMap<>(ORDER);
+    /** A bucket, its entries in both indexes, and two copies of its limit. */
+    private static final int BUCKET_BYTES = 184;
+
+    private final AtomicLong heapBytes = new AtomicLong();
+    private final Map<RateLimit, Bucket> buckets = new ConcurrentSkipListMap<>(ORDER);
     private final TreeSet<Bucket> byFullTime =
             new TreeSet<>(
                     Comparator.comparingLong(Bucket::fullAtMillis)
@@ -59,13 +64,29 @@ public final class BucketTable implements Structure {
     }
 
     @Override
+    public QuotaPool pool() {
+        return QuotaPool.RATE_LIMITERS;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes.get();
+    }
+
+    @Override
     public Operation decode(DataInputStream in) throws IOException {
         if (in.readByte() != TAKE) {
             throw new IllegalArgumentException("unknown rate limiter command");
         }
         RateLimit limit = RateLimit.read(in);
         int tokens = limit.checkTokens(in.readInt());
-        return context -> take(limit, tokens, context.command().timestampMillis());
+        return Operation.growing(
+                () -> buckets.containsKey(limit) ? 0 : bytesOf(limit),
+                context -> take(limit, tokens, context.command().timestampMillis()));
+    }
+
+    private static long bytesOf(RateLimit limit) {
+        return BUCKET_BYTES + 2 * QuotaPool.heapBytes(limit.name());
     }
 
     private Payload take(RateLimit limit, int tokens, long nowMillis) {
@@ -94,6 +115,8 @@ public final class BucketTable implements Structure {
         Bucket previous = buckets.put(bucket.limit(), bucket);
         if (previous != null) {
             byFullTime.remove(previous);
+        } else {
+            heapBytes.addAndGet(bytesOf(bucket.limit()));
         }
         byFullTime.add(bucket);
     }
@@ -109,6 +132,7 @@ public final class BucketTable implements Structure {
             }
             byFullTime.remove(first);
             buckets.remove(first.limit());
+            heapBytes.addAndGet(-bytesOf(first.limit()));
         }
     }
 
@@ -134,6 +158,7 @@ public final class BucketTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         buckets.clear();
         byFullTime.clear();
+        heapBytes.set(0);
         for (int left = in.readInt(); left > 0; left--) {
             store(new Bucket(RateLimit.read(in), in.readLong(), in.readLong()));
         }

@@ -18,6 +18,9 @@ import java.util.TreeMap;
 public final class CoordinationMachine implements PublishingStateMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
+    /** Adds the quota. Used only while there is one, because older versions reject it. */
+    private static final int SNAPSHOT_VERSION_WITH_QUOTA = 2;
+
     /**
      * A recovery raises the term to Unix milliseconds, which leaves 2^20 tokens for each of them.
      */
@@ -29,6 +32,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     private final Map<Integer, Structure> structures = new TreeMap<>();
     private final LeaseTable leases = new LeaseTable();
     private final BucketTable buckets = new BucketTable();
+    private final Quota quota = new Quota(structures.values());
     private long lastToken;
 
     public CoordinationMachine() {
@@ -43,9 +47,28 @@ public final class CoordinationMachine implements PublishingStateMachine {
         return leases;
     }
 
+    public Quota quota() {
+        return quota;
+    }
+
     @Override
     public void validateProposal(Payload command) {
-        Structure.Operation unused = decode(command);
+        Structure.Operation operation = decode(command);
+        quota.checkProposal(poolOf(command), operation);
+    }
+
+    /** Commands that keep leases alive or free them must not wait for memory. */
+    @Override
+    public boolean isEssential(Payload command) {
+        if (command.size() < 2) {
+            return false;
+        }
+        int operation = command.byteAt(1);
+        return switch (command.byteAt(0)) {
+            case Wire.LEASES -> operation != LeaseTable.GRANT;
+            case Wire.PERMITS -> operation == PermitTable.RELEASE;
+            default -> command.byteAt(0) == Quota.ID;
+        };
     }
 
     /** Halts on a command that it cannot decode, because a newer replica may have applied it. */
@@ -53,6 +76,10 @@ public final class CoordinationMachine implements PublishingStateMachine {
     public Payload apply(Command command, EventSink events) {
         Structure.Operation operation = decode(command.payload());
         buckets.evictFull(command.timestampMillis());
+        String refusal = quota.refusal(poolOf(command.payload()), operation);
+        if (refusal != null) {
+            return Wire.overQuota(refusal);
+        }
         return Wire.accepted(operation.apply(new CommandContext(command, events)));
     }
 
@@ -61,8 +88,16 @@ public final class CoordinationMachine implements PublishingStateMachine {
         return Wire.decode(query, in -> structure(in).query(in));
     }
 
+    private QuotaPool poolOf(Payload command) {
+        Structure structure = structures.get((int) command.byteAt(0));
+        return structure == null ? QuotaPool.DATA : structure.pool();
+    }
+
     private Structure.Operation decode(Payload command) {
         try {
+            if (command.size() > 0 && command.byteAt(0) == Quota.ID) {
+                return Wire.decode(command.from(1), quota::decode);
+            }
             return Wire.decode(command, in -> structure(in).decode(in));
         } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
@@ -85,13 +120,17 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public SnapshotSource snapshot() {
         long token = lastToken;
+        long quotaBytes = quota.bytes();
         List<SnapshotSource> sections =
                 structures.values().stream().map(Structure::snapshot).toList();
         return out -> {
-            out.writeByte(SNAPSHOT_VERSION);
+            out.writeByte(quotaBytes == 0 ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_WITH_QUOTA);
             out.writeLong(token);
             for (SnapshotSource section : sections) {
                 section.writeTo(out);
+            }
+            if (quotaBytes != 0) {
+                out.writeLong(quotaBytes);
             }
         };
     }
@@ -99,7 +138,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public void restore(DataInputStream in) throws IOException {
         int version = in.readUnsignedByte();
-        if (version != SNAPSHOT_VERSION) {
+        if (version != SNAPSHOT_VERSION && version != SNAPSHOT_VERSION_WITH_QUOTA) {
             throw new IOException(
                     "unknown coordination snapshot version "
                             + version
@@ -109,6 +148,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
         for (Structure structure : structures.values()) {
             structure.restore(in);
         }
+        quota.restore(version == SNAPSHOT_VERSION ? 0 : in.readLong());
     }
 
     private final class CommandContext implements Structure.Context {

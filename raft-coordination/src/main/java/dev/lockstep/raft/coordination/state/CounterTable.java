@@ -7,6 +7,8 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Holds the atomic longs that are not zero. Every command responds with the previous value. */
 public final class CounterTable implements Structure {
@@ -16,7 +18,11 @@ public final class CounterTable implements Structure {
     private static final int COMPARE_AND_SET = 3;
     private static final int GET = 4;
 
-    private final SortedMap<String, Long> values = new TreeMap<>();
+    /** A map entry and a boxed value. */
+    private static final int COUNTER_BYTES = 64;
+
+    private final AtomicLong heapBytes = new AtomicLong();
+    private final SortedMap<String, Long> values = new ConcurrentSkipListMap<>();
 
     CounterTable() {}
 
@@ -49,20 +55,47 @@ public final class CounterTable implements Structure {
     }
 
     @Override
+    public QuotaPool pool() {
+        return QuotaPool.DATA;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes.get();
+    }
+
+    @Override
     public Operation decode(DataInputStream in) throws IOException {
         int operation = in.readByte();
         String name = Wire.checkName(in.readUTF());
         long argument = in.readLong();
         return switch (operation) {
-            case ADD -> context -> store(name, value(name) + argument);
-            case SET -> context -> store(name, argument);
+            case ADD ->
+                    Operation.growing(
+                            () -> growth(name, argument),
+                            context -> store(name, value(name) + argument));
+            case SET ->
+                    Operation.growing(
+                            () -> growth(name, argument), context -> store(name, argument));
             case COMPARE_AND_SET -> {
                 long update = in.readLong();
-                yield context ->
-                        value(name) == argument ? store(name, update) : Payload.of(value(name));
+                yield Operation.growing(
+                        () -> argument == 0 ? growth(name, update) : 0,
+                        context ->
+                                value(name) == argument
+                                        ? store(name, update)
+                                        : Payload.of(value(name)));
             }
             default -> throw new IllegalArgumentException("unknown atomic long command");
         };
+    }
+
+    private long growth(String name, long valueIfAbsent) {
+        return valueIfAbsent == 0 || values.containsKey(name) ? 0 : bytesOf(name);
+    }
+
+    private static long bytesOf(String name) {
+        return COUNTER_BYTES + QuotaPool.heapBytes(name);
     }
 
     private long value(String name) {
@@ -71,6 +104,8 @@ public final class CounterTable implements Structure {
 
     private Payload store(String name, long value) {
         Long previous = value == 0 ? values.remove(name) : values.put(name, value);
+        heapBytes.addAndGet(
+                (value == 0 ? 0 : bytesOf(name)) - (previous == null ? 0 : bytesOf(name)));
         return Payload.of(previous == null ? 0 : previous);
     }
 
@@ -100,5 +135,6 @@ public final class CounterTable implements Structure {
         for (int left = in.readInt(); left > 0; left--) {
             values.put(in.readUTF(), in.readLong());
         }
+        heapBytes.set(values.keySet().stream().mapToLong(CounterTable::bytesOf).sum());
     }
 }

@@ -11,20 +11,28 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The leases of a group. The table holds no time: the leader measures how long a renewal count
  * stays unchanged, and proposes an expiry that is valid only for that count and its own term.
  */
 public final class LeaseTable implements Structure {
-    /** The most leases that a client or leader names in one command. */
-    public static final int BATCH_SIZE = 1000;
+    /**
+     * The most leases that a client or leader names in one command. A renewal of this many fits the
+     * 1 KiB of an essential command.
+     */
+    public static final int BATCH_SIZE = 125;
 
-    private static final int GRANT = 1;
+    static final int GRANT = 1;
     private static final int RENEW = 2;
     private static final int REVOKE = 3;
     private static final int EXPIRE = 4;
 
+    /** A row, its map entry and the leader's countdown. */
+    private static final int LEASE_BYTES = 200;
+
+    private final AtomicLong heapBytes = new AtomicLong();
     private final Map<Long, Row> leases = new ConcurrentSkipListMap<>();
     private final Map<Long, Row> view = Collections.unmodifiableMap(leases);
 
@@ -69,10 +77,22 @@ public final class LeaseTable implements Structure {
     }
 
     @Override
+    public QuotaPool pool() {
+        return QuotaPool.LEASES;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes.get();
+    }
+
+    @Override
     public Operation decode(DataInputStream in) throws IOException {
         int operation = in.readUnsignedByte();
         return switch (operation) {
-            case GRANT -> onGrant(checkTtl(Duration.ofMillis(in.readLong())));
+            case GRANT ->
+                    Operation.growing(
+                            () -> LEASE_BYTES, onGrant(checkTtl(Duration.ofMillis(in.readLong()))));
             case RENEW -> onRenew(Wire.readLongs(in));
             case REVOKE -> onRevoke(Wire.readLongs(in));
             case EXPIRE -> onExpire(in.readLong(), readRows(in));
@@ -84,6 +104,7 @@ public final class LeaseTable implements Structure {
         return context -> {
             long id = context.nextToken();
             leases.put(id, new Row(id, ttl.toMillis(), 0));
+            heapBytes.addAndGet(LEASE_BYTES);
             return Payload.of(id);
         };
     }
@@ -129,7 +150,9 @@ public final class LeaseTable implements Structure {
 
     @Override
     public void leaseEnded(long lease, Context context) {
-        leases.remove(lease);
+        if (leases.remove(lease) != null) {
+            heapBytes.addAndGet(-LEASE_BYTES);
+        }
     }
 
     @Override
@@ -142,6 +165,7 @@ public final class LeaseTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         leases.clear();
         readRows(in).forEach(row -> leases.put(row.id(), row));
+        heapBytes.set((long) leases.size() * LEASE_BYTES);
     }
 
     private static void writeRows(DataOutputStream out, List<Row> rows) throws IOException {

@@ -10,11 +10,13 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +26,13 @@ import org.jspecify.annotations.Nullable;
 final class MapTable implements Structure {
     private static final int PAGE_BYTES = 256 * 1024;
 
-    private final Map<String, Keys> maps = new TreeMap<>();
+    // The objects of a map, a key and a key's binding to a lease, without their strings and value.
+    private static final int MAP_BYTES = 160;
+    private static final int KEY_BYTES = 136;
+    private static final int BINDING_BYTES = 64;
+
+    private final AtomicLong heapBytes = new AtomicLong();
+    private final Map<String, Keys> maps = new ConcurrentSkipListMap<>();
 
     /** Sorted, so that a restored replica publishes a lease's deletes in the same order. */
     private final TreeSet<Binding> bindings =
@@ -36,8 +44,18 @@ final class MapTable implements Structure {
     private record Binding(long lease, String map, String key) {}
 
     private static final class Keys {
-        final NavigableMap<String, KeyValue> entries = new TreeMap<>();
+        final NavigableMap<String, KeyValue> entries = new ConcurrentSkipListMap<>();
         long revision;
+    }
+
+    @Override
+    public QuotaPool pool() {
+        return QuotaPool.DATA;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes.get();
     }
 
     @Override
@@ -47,12 +65,46 @@ final class MapTable implements Structure {
         }
         String map = MapFormat.checkName(in.readUTF());
         Transaction transaction = MapFormat.readTransaction(in);
-        return context -> commit(map, transaction, context);
+        return Operation.growing(
+                () -> growth(map, transaction), context -> commit(map, transaction, context));
+    }
+
+    /** Only the last write of a key counts, and deletes pay for puts. */
+    private long growth(String map, Transaction transaction) {
+        Map<String, Write> last = new HashMap<>();
+        for (Write write :
+                succeeds(map, transaction) ? transaction.onSuccess() : transaction.onFailure()) {
+            last.put(write.key(), write);
+        }
+        long growth = 0;
+        for (Write write : last.values()) {
+            if (write instanceof Write.Put put) {
+                growth += bytesOf(map, put.key(), put.value(), put.lease());
+            }
+            growth -= bytesOf(map, get(map, write.key()));
+        }
+        return growth > 0 && !maps.containsKey(map) ? growth + bytesOf(map) : growth;
+    }
+
+    private static long bytesOf(String map) {
+        return MAP_BYTES + QuotaPool.heapBytes(map);
+    }
+
+    private static long bytesOf(String map, @Nullable KeyValue entry) {
+        return entry == null ? 0 : bytesOf(map, entry.key(), entry.value(), entry.lease());
+    }
+
+    private static long bytesOf(String map, String key, Payload value, long lease) {
+        long bindingBytes = lease == 0 ? 0 : BINDING_BYTES + QuotaPool.heapBytes(map);
+        return KEY_BYTES + QuotaPool.heapBytes(key) + value.size() + bindingBytes;
+    }
+
+    private boolean succeeds(String map, Transaction transaction) {
+        return transaction.conditions().stream().allMatch(c -> holds(c, get(map, c.key())));
     }
 
     private Payload commit(String map, Transaction transaction, Context context) {
-        boolean succeeded =
-                transaction.conditions().stream().allMatch(c -> holds(c, get(map, c.key())));
+        boolean succeeded = succeeds(map, transaction);
         List<Write> writes = succeeded ? transaction.onSuccess() : transaction.onFailure();
         for (Write write : writes) {
             if (write instanceof Write.Put put
@@ -85,9 +137,16 @@ final class MapTable implements Structure {
     private void write(String map, Write write, Context context) {
         String key = write.key();
         long revision = context.command().position().index();
-        Keys keys = maps.computeIfAbsent(map, unused -> new Keys());
-        KeyValue before = keys.entries.remove(key);
+        Keys keys = maps.get(map);
+        if (keys == null) {
+            keys = new Keys();
+            maps.put(map, keys);
+            heapBytes.addAndGet(bytesOf(map));
+        }
+        KeyValue before = keys.entries.get(key);
         if (before != null) {
+            key = before.key(); // the index keeps this instance
+            heapBytes.addAndGet(-bytesOf(map, before));
             bindings.remove(new Binding(before.lease(), map, key));
         }
         KeyValue after = null;
@@ -95,6 +154,8 @@ final class MapTable implements Structure {
             long created = before == null ? revision : before.createRevision();
             after = new KeyValue(key, put.value(), created, revision, put.lease());
             insert(map, keys, after);
+        } else {
+            keys.entries.remove(key);
         }
         if (before != null || after != null) {
             keys.revision = revision;
@@ -102,11 +163,13 @@ final class MapTable implements Structure {
         }
         if (keys.entries.isEmpty()) {
             maps.remove(map);
+            heapBytes.addAndGet(-bytesOf(map));
         }
     }
 
     private void insert(String map, Keys keys, KeyValue entry) {
         keys.entries.put(entry.key(), entry);
+        heapBytes.addAndGet(bytesOf(map, entry));
         if (entry.lease() != 0) {
             bindings.add(new Binding(entry.lease(), map, entry.key()));
         }
@@ -184,6 +247,7 @@ final class MapTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         maps.clear();
         bindings.clear();
+        heapBytes.set(0);
         for (int mapsLeft = in.readInt(); mapsLeft > 0; mapsLeft--) {
             String name = in.readUTF();
             Keys keys = new Keys();
@@ -192,6 +256,7 @@ final class MapTable implements Structure {
                 insert(name, keys, MapFormat.readEntry(in, in.readUTF()));
             }
             maps.put(name, keys);
+            heapBytes.addAndGet(bytesOf(name));
         }
     }
 }

@@ -15,6 +15,8 @@ import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The permit queues behind locks, elections and semaphores.
@@ -32,15 +34,22 @@ public final class PermitTable implements Structure {
     public static final long OTHER_CAPACITY = -3;
 
     private static final int ACQUIRE = 1;
-    private static final int RELEASE = 2;
+    static final int RELEASE = 2;
     private static final int STATUS = 3;
     private static final int GRANTS = 4;
 
+    private static final int OWNER_BYTES = 240;
+    private static final int FINISHED_BYTES = 64;
+
+    /** A ticket, its entries in both indexes, and a queue, which it may have to itself. */
+    private static final int TICKET_BYTES = 480;
+
+    private final AtomicLong heapBytes = new AtomicLong();
     private final Map<String, PermitQueue> queues = new TreeMap<>();
-    private final Map<Long, Owner> owners = new TreeMap<>();
+    private final Map<Long, Owner> owners = new ConcurrentSkipListMap<>();
 
     private static final class Owner {
-        final Map<Long, Ticket> tickets = new TreeMap<>();
+        final Map<Long, Ticket> tickets = new ConcurrentSkipListMap<>();
         final NavigableSet<Long> finished = new TreeSet<>();
         long floor;
     }
@@ -91,13 +100,25 @@ public final class PermitTable implements Structure {
     }
 
     @Override
+    public QuotaPool pool() {
+        return QuotaPool.LEASES;
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes.get();
+    }
+
+    @Override
     public Operation decode(DataInputStream in) throws IOException {
         int operation = in.readUnsignedByte();
         if (operation == ACQUIRE) {
             Ticket ticket = Ticket.read(in);
             long floor = in.readLong();
             boolean wait = in.readBoolean();
-            return context -> Payload.of(onAcquire(ticket, floor, wait, context));
+            return Operation.growing(
+                    () -> growth(ticket),
+                    context -> Payload.of(onAcquire(ticket, floor, wait, context)));
         }
         if (operation == RELEASE) {
             long lease = in.readLong();
@@ -111,6 +132,33 @@ public final class PermitTable implements Structure {
             };
         }
         throw new IllegalArgumentException("unknown permit command " + operation);
+    }
+
+    /** A repeated acquisition needs no space, so it always gets its ticket's state. */
+    private long growth(Ticket ticket) {
+        Owner owner = owners.get(ticket.lease());
+        if (owner == null) {
+            return OWNER_BYTES + bytesOf(ticket);
+        }
+        return owner.tickets.containsKey(ticket.sequence()) ? 0 : bytesOf(ticket);
+    }
+
+    private static long bytesOf(Ticket ticket) {
+        PermitRequest request = ticket.request();
+        return TICKET_BYTES
+                + QuotaPool.heapBytes(request.queue())
+                + QuotaPool.heapBytes(request.label());
+    }
+
+    private void addTicket(Owner owner, Ticket ticket) {
+        owner.tickets.put(ticket.sequence(), ticket);
+        heapBytes.addAndGet(bytesOf(ticket));
+    }
+
+    private void finish(Owner owner, long sequence) {
+        if (owner.finished.add(sequence)) {
+            heapBytes.addAndGet(FINISHED_BYTES);
+        }
     }
 
     private long onAcquire(Ticket ticket, long floor, boolean wait, Context context) {
@@ -129,11 +177,11 @@ public final class PermitTable implements Structure {
         boolean sameCapacity = queue.capacity() == ticket.request().capacity();
         boolean admitted = queue.admits(ticket);
         if (!sameCapacity || !(admitted || wait)) {
-            owner.finished.add(ticket.sequence());
+            finish(owner, ticket.sequence());
             return sameCapacity ? DENIED : OTHER_CAPACITY;
         }
         long token = admitted ? context.nextToken() : QUEUED;
-        owner.tickets.put(ticket.sequence(), ticket);
+        addTicket(owner, ticket);
         queue.add(ticket, token);
         if (admitted) {
             announce(ticket.request().queue(), queue, context);
@@ -143,7 +191,7 @@ public final class PermitTable implements Structure {
 
     private void onRelease(Owner owner, long sequence, Context context) {
         if (sequence >= owner.floor) {
-            owner.finished.add(sequence);
+            finish(owner, sequence);
         }
         Ticket ticket = owner.tickets.remove(sequence);
         if (ticket != null) {
@@ -155,6 +203,7 @@ public final class PermitTable implements Structure {
     public void leaseEnded(long lease, Context context) {
         Owner owner = owners.remove(lease);
         if (owner != null) {
+            heapBytes.addAndGet(-OWNER_BYTES - (long) owner.finished.size() * FINISHED_BYTES);
             remove(owner.tickets.values(), context);
         }
     }
@@ -166,6 +215,7 @@ public final class PermitTable implements Structure {
             PermitQueue queue = queueOf(ticket);
             before.putIfAbsent(ticket.request().queue(), queue.status());
             queue.remove(ticket);
+            heapBytes.addAndGet(-bytesOf(ticket));
         }
         before.forEach((name, status) -> promote(name, status, context));
     }
@@ -196,9 +246,16 @@ public final class PermitTable implements Structure {
     }
 
     private Owner owner(long lease, long floor) {
-        Owner owner = owners.computeIfAbsent(lease, id -> new Owner());
+        Owner owner = owners.get(lease);
+        if (owner == null) {
+            owner = new Owner();
+            owners.put(lease, owner);
+            heapBytes.addAndGet(OWNER_BYTES);
+        }
+        int finishedBefore = owner.finished.size();
         owner.floor = Math.max(owner.floor, floor);
         owner.finished.headSet(owner.floor).clear();
+        heapBytes.addAndGet((long) (owner.finished.size() - finishedBefore) * FINISHED_BYTES);
         return owner;
     }
 
@@ -256,12 +313,14 @@ public final class PermitTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         owners.clear();
         queues.clear();
+        heapBytes.set(0);
         for (int left = in.readInt(); left > 0; left--) {
-            owner(in.readLong(), in.readLong()).finished.addAll(Wire.readLongs(in));
+            Owner owner = owner(in.readLong(), in.readLong());
+            Wire.readLongs(in).forEach(sequence -> finish(owner, sequence));
         }
         for (int left = in.readInt(); left > 0; left--) {
             Ticket ticket = Ticket.read(in);
-            owner(ticket.lease(), 0).tickets.put(ticket.sequence(), ticket);
+            addTicket(owner(ticket.lease(), 0), ticket);
             queueOf(ticket).add(ticket, in.readLong());
         }
     }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.function.LongSupplier;
 
 /** One part of the coordination state machine, selected by the first byte of a command or query. */
 public interface Structure {
@@ -15,6 +16,11 @@ public interface Structure {
      * a replica that finds the command in its log.
      */
     Operation decode(DataInputStream in) throws IOException;
+
+    QuotaPool pool();
+
+    /** Returns the estimated heap of the state. Deterministic, and callable on any thread. */
+    long heapBytes();
 
     /** Evaluates a query. An exception fails only this read. */
     Payload query(DataInputStream in) throws IOException;
@@ -33,6 +39,29 @@ public interface Structure {
     interface Operation {
         /** Changes the state and returns the response. An exception halts the replica. */
         Payload apply(Context context);
+
+        /**
+         * Returns by how much {@link #apply} would now grow {@link Structure#heapBytes} at most.
+         * Other threads may call it while commands are applied, and then get an estimate.
+         */
+        default long growthBytes() {
+            return 0;
+        }
+
+        /** Returns an operation that is subject to the quota. */
+        static Operation growing(LongSupplier growthBytes, Operation operation) {
+            return new Operation() {
+                @Override
+                public Payload apply(Context context) {
+                    return operation.apply(context);
+                }
+
+                @Override
+                public long growthBytes() {
+                    return growthBytes.getAsLong();
+                }
+            };
+        }
     }
 
     /** The command being applied, and the state that all structures share. */

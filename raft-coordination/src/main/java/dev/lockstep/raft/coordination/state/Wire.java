@@ -18,6 +18,8 @@ public final class Wire {
     public static final int PERMITS = 2;
     public static final int MAX_NAME_LENGTH = 200;
 
+    private static final int OVER_QUOTA = 1;
+
     private Wire() {}
 
     /** Writes the fields of a message. */
@@ -100,8 +102,22 @@ public final class Wire {
         return Payload.wrap(bytes);
     }
 
+    static Payload overQuota(String reason) {
+        return encode(
+                out -> {
+                    out.writeByte(OVER_QUOTA);
+                    out.writeUTF(reason);
+                });
+    }
+
     /** Returns the body of a command's response. */
     public static Payload body(Payload response) {
+        if (response.size() > 3
+                && response.byteAt(0) == OVER_QUOTA
+                && ((response.byteAt(1) & 0xff) << 8 | (response.byteAt(2) & 0xff))
+                        == response.size() - 3) {
+            throw new NotDone(NotDone.Reason.REFUSED, response.from(3).asString());
+        }
         if (response.size() == 0 || response.byteAt(0) != 0) {
             throw new NotDone(
                     NotDone.Reason.REFUSED,

@@ -1,0 +1,82 @@
+package dev.lockstep.raft.coordination.client;
+
+import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.Quota;
+import dev.lockstep.raft.coordination.state.QuotaPool;
+import dev.lockstep.raft.model.MemberCapabilities;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupStatus;
+import dev.lockstep.raft.node.RaftGroup;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Keeps a group's quota in line with its smallest member's budget. Confined to the loop. */
+public final class QuotaKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(QuotaKeeper.class);
+    private static final long CHECK_NANOS = 100_000_000;
+    private static final int CHECKS_PER_EVICTION = 10;
+
+    private final Connection connection;
+    private final RaftGroup group;
+    private final Quota quota;
+    private boolean inFlight;
+    private long checks;
+
+    public QuotaKeeper(Connection connection, RaftGroup group, Quota quota) {
+        this.connection = connection;
+        this.group = group;
+        this.quota = quota;
+    }
+
+    /** Checks now, and then periodically until the connection closes. */
+    public void run() {
+        if (connection.isClosed()) {
+            return;
+        }
+        connection.after(CHECK_NANOS, this::run);
+        MemberCapabilities members = group.capabilities();
+        quota.limitLocally(members.memoryBytes());
+        GroupStatus status = group.status();
+        if (inFlight || status.role() != Role.LEADER) {
+            return;
+        }
+        long current = quota.bytes();
+        long wanted = quota.wantedBytes(members);
+        // A replica that is replaying its log may see a quota that has since been removed.
+        boolean maySet = members.supports(MemberCapabilities.QUOTAS) || !isReplaying(status);
+        if (wanted != current && maySet) {
+            LOG.info(
+                    "Changing the quota of group {} from {} to {} bytes (0 is none). Versions "
+                            + "without quotas cannot apply this change",
+                    group.id(),
+                    current,
+                    wanted);
+            propose(Quota.set(wanted));
+        } else if (++checks % CHECKS_PER_EVICTION == 0 && current == 0 && areLimitersNearlyFull()) {
+            // Only commands drop refilled buckets, and the local check may refuse them all.
+            propose(LeaseTable.renew(List.of()));
+        }
+    }
+
+    private static boolean isReplaying(GroupStatus status) {
+        return status.applied() < status.lastIndex();
+    }
+
+    private boolean areLimitersNearlyFull() {
+        QuotaPool pool = QuotaPool.RATE_LIMITERS;
+        return quota.usedBytes(pool) > pool.limitBytes(quota.effectiveBytes()) / 4 * 3;
+    }
+
+    private void propose(Payload command) {
+        inFlight = true;
+        connection.on(
+                connection.propose(command),
+                response -> inFlight = false,
+                failure -> {
+                    inFlight = false;
+                    LOG.debug("A quota command failed and will be repeated", failure);
+                });
+    }
+}
