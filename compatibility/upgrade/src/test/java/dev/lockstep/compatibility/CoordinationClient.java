@@ -49,7 +49,7 @@ final class CoordinationClient {
         }
     }
 
-    private record Held(List<Queue> queues, Lease lease, CompletableFuture<List<String>> deleted) {}
+    private record Held(List<Queue> queues, Lease lease) {}
 
     private CoordinationClient(RaftClient client) {
         coordination =
@@ -104,10 +104,8 @@ final class CoordinationClient {
                 Transaction.when(Compare.value("temporary", "value"), Compare.absent("kept"))
                         .then(Write.put("kept", "first"), Write.delete("temporary")));
         map.put("kept", "second");
-        long revision = map.put("leased", "value", lease);
-        var deleted = new CompletableFuture<List<String>>();
-        var unused = map.watch("", revision, change -> deleted.complete(change.deletes()));
-        held.put(name, new Held(queues, lease, deleted));
+        map.put("leased", "value", lease);
+        held.put(name, new Held(queues, lease));
         return describe(name);
     }
 
@@ -133,13 +131,11 @@ final class CoordinationClient {
         Held state = held.remove(name);
         List<Boolean> handedOver = state.queues().stream().map(Queue::handOver).toList();
         boolean wasValid = state.lease().isValid();
+        // An earlier watch could have ended: a host that loads a snapshot lacks older events.
+        var deleted = new CompletableFuture<List<String>>();
+        var unused = coordination.map(name).watch("", change -> deleted.complete(change.deletes()));
         state.lease().revokeAsync().join();
-        return "handedOver="
-                + handedOver
-                + " lease="
-                + wasValid
-                + " watched="
-                + state.deleted().join();
+        return "handedOver=" + handedOver + " lease=" + wasValid + " watched=" + deleted.join();
     }
 
     private RateLimiter limiter(String name) {
