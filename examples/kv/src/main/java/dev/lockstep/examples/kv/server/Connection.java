@@ -62,10 +62,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     private final ReplicatedStore store;
     private final ClientSession session;
     private final int maxBatchBytes;
-    private final ArrayDeque<ClientRequest> waiting = new ArrayDeque<>();
+    private final RequestQueue waiting = new RequestQueue();
     private final RequestMemory.Share share;
     private final ReplyMemory replies;
-    private long waitingBytes;
 
     /** The memory of the requests in {@link #batch}. */
     private long batchBytes;
@@ -112,12 +111,12 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             boolean hasCapacity =
                     !session.serverContext().requests().isFull()
                             || (waiting.isEmpty() && request.memoryBytes() <= SMALL_BYTES);
-            ClientRequest accepted =
-                    hasCapacity || !(request instanceof ClientRequest.Command)
-                            ? request
-                            : new ClientRequest.Rejected(request.command(), RequestMemory.FULL);
-            waiting.add(accepted);
-            waitingBytes += accepted.memoryBytes();
+            if (hasCapacity || request instanceof ClientRequest.ProtocolError) {
+                waiting.add(request);
+            } else {
+                waiting.refuse(request);
+                context.channel().config().setAutoRead(false); // ends the current round of reads
+            }
             broken = request instanceof ClientRequest.ProtocolError;
         }
     }
@@ -145,7 +144,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         if (closing) {
             share.set(inFlight == null ? 0 : batchBytes);
         } else {
-            share.set(waitingBytes + batchBytes + session.transaction().memoryBytes());
+            share.set(waiting.memoryBytes() + batchBytes + session.transaction().memoryBytes());
         }
     }
 
@@ -180,7 +179,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         context.flush();
         accountForMemory();
         boolean hasCapacity =
-                waitingBytes < MAX_WAITING_BYTES
+                waiting.memoryBytes() < MAX_WAITING_BYTES && !waiting.isRefusing()
                         && context.channel().isWritable()
                         && (waiting.isEmpty() || !session.serverContext().requests().isShort());
         if (!closing && context.channel().config().isAutoRead() != hasCapacity) {
@@ -240,7 +239,6 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             bytes += weight;
             ClientRequest request = waiting.remove();
             acceptedRequests = Math.max(0, acceptedRequests - 1);
-            waitingBytes -= request.memoryBytes();
             batchBytes += request.memoryBytes();
             Step step = stepOf(request);
             if (step instanceof Step.Immediate known) {
@@ -251,7 +249,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                                 : session.transaction().drop(request.command(), ReplyMemory.FULL);
             }
             next.add(step);
-            if (answerBytes > SMALL_BYTES && replies.isFull()) {
+            if (answerBytes > SMALL_BYTES && (replies.isFull() || waiting.isRefusing())) {
                 break; // the rest can be answered once the client has read these replies
             }
         }

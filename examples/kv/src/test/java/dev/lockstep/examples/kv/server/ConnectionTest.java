@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.charset.StandardCharsets;
 import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.ServerContext;
@@ -76,6 +77,34 @@ class ConnectionTest {
         group.release();
         channel.runPendingTasks();
         assertThat(requests.usedBytes()).isZero();
+    }
+
+    @Test
+    void refusedRequestsTakeLittleMemoryAndKeepTheirOrder() {
+        group.hold();
+        receive("SET", "k", "v");
+        RequestMemory.Share others = requests.new Share();
+        others.set(1 << 20);
+        for (int i = 0; i < 3000; i++) {
+            receive("MULTI");
+            receive("INCR", "n");
+            receive("EXEC");
+        }
+        others.set(0);
+        receive("INCR", "n");
+        assertThat(requests.usedBytes()).isLessThan(20_000);
+        assertThat(channel.config().isAutoRead()).isFalse();
+        group.release();
+        channel.runPendingTasks();
+        StringBuilder replies = new StringBuilder();
+        for (ByteBuf out = channel.readOutbound(); out != null; out = channel.readOutbound()) {
+            replies.append(out.toString(StandardCharsets.US_ASCII));
+            out.release();
+        }
+        assertThat(replies.toString().lines()).hasSize(9002).startsWith("+OK", "+OK").filteredOn(line -> line.startsWith("-EXECABORT")).hasSize(3000);
+        assertThat(group.log()).hasSize(1);
+        assertThat(requests.usedBytes()).isZero();
+        assertThat(channel.config().isAutoRead()).isTrue();
     }
 
     @Test
