@@ -23,7 +23,6 @@ import io.netty.handler.timeout.IdleStateEvent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -179,7 +178,8 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         context.flush();
         accountForMemory();
         boolean hasCapacity =
-                waiting.memoryBytes() < MAX_WAITING_BYTES && !waiting.isRefusing()
+                waiting.memoryBytes() < MAX_WAITING_BYTES
+                        && !waiting.isRefusing()
                         && context.channel().isWritable()
                         && (waiting.isEmpty() || !session.serverContext().requests().isShort());
         if (!closing && context.channel().config().isAutoRead() != hasCapacity) {

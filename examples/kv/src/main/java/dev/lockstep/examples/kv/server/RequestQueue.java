@@ -19,7 +19,8 @@ final class RequestQueue {
     /** A refusal keeps the command's name only if it affects a transaction. */
     private static final List<ClientRequest> REFUSALS =
             Stream.of("", "watch", "multi", "exec", "discard")
-                    .<ClientRequest>map(name -> new ClientRequest.Rejected(name, RequestMemory.FULL))
+                    .<ClientRequest>map(
+                            name -> new ClientRequest.Rejected(name, RequestMemory.FULL))
                     .toList();
 
     private final ArrayDeque<ClientRequest> accepted = new ArrayDeque<>();
@@ -62,7 +63,9 @@ final class RequestQueue {
         if (!accepted.isEmpty()) {
             return accepted.element();
         }
-        return isRefusing() ? REFUSALS.get(refused.charAt(nextRefused)) : Objects.requireNonNull(last);
+        return isRefusing()
+                ? REFUSALS.get(refused.charAt(nextRefused))
+                : Objects.requireNonNull(last);
     }
 
     ClientRequest remove() {

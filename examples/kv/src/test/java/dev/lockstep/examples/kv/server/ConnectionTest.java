@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.charset.StandardCharsets;
 import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.CommandTable;
 import dev.lockstep.examples.kv.command.ServerContext;
@@ -18,6 +17,7 @@ import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -101,7 +101,11 @@ class ConnectionTest {
             replies.append(out.toString(StandardCharsets.US_ASCII));
             out.release();
         }
-        assertThat(replies.toString().lines()).hasSize(9002).startsWith("+OK", "+OK").filteredOn(line -> line.startsWith("-EXECABORT")).hasSize(3000);
+        assertThat(replies.toString().lines())
+                .hasSize(9002)
+                .startsWith("+OK", "+OK")
+                .filteredOn(line -> line.startsWith("-EXECABORT"))
+                .hasSize(3000);
         assertThat(group.log()).hasSize(1);
         assertThat(requests.usedBytes()).isZero();
         assertThat(channel.config().isAutoRead()).isTrue();
