@@ -274,6 +274,20 @@ class SlowDiskTest {
         assertThat(ledBy(1) + ledBy(2)).isOne();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 800", "2, 4000"})
+    void latencySpikesOfOneDiskCauseNoElection(int node, long syncMillis) throws IOException {
+        start(3);
+        long term = on(1).status().term();
+        for (int spike = 0; spike < 10; spike++) {
+            slow(syncMillis, node);
+            write(2);
+            slow(0, node);
+            write(3);
+        }
+        assertThat(on(1).status().term()).isEqualTo(term);
+    }
+
     @Test
     void leaderWithASlowDiskCommitsAndReadsWithoutIt() throws IOException {
         start(3);
@@ -289,14 +303,15 @@ class SlowDiskTest {
     @CsvSource({"3, 1200, 1", "3, 4000, 1", "5, 2500, 1", "3, 3000, 2", "5, 3000, 3"})
     void electionFinishesOnSlowDisks(int nodes, long syncMillis, int firstSlow) throws IOException {
         start(nodes);
-        long term = on(1).status().term();
         slow(syncMillis, IntStream.range(firstSlow, nodes).toArray());
         processes.get(0).kill();
         disks.get(0).kill();
         long commit = on(1).status().commit();
         time.runFor(12 * syncMillis * MILLI);
         assertThat(on(1).status().commit()).isGreaterThan(commit);
-        assertThat(on(1).status().term()).isLessThanOrEqualTo(term + nodes);
+        long term = on(1).status().term();
+        write(20);
+        assertThat(on(1).status().term()).as("leadership is stable").isEqualTo(term);
     }
 
     @ParameterizedTest
