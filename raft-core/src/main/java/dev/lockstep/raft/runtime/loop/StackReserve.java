@@ -19,6 +19,12 @@ final class StackReserve {
     /** Slots of 8 bytes: enough for a call that also has to load classes and link lambdas. */
     private static final int LOCALS = 4096;
 
+    /**
+     * Makes a method too long to inline. Inlining would move the check to the entry of some caller,
+     * outside the handler that expects the overflow.
+     */
+    private static final int PADDING_BYTES = 400;
+
     private static final Consumer<Object> LARGE_FRAME = define();
 
     /** Volatile, so that the compiler cannot prove it non-null and remove the method's body. */
@@ -85,9 +91,10 @@ final class StackReserve {
     private static void method(DataOutputStream out, int name, int locals, int... code)
             throws IOException {
         shorts(out, 1, name, name + 1, 1, 10);
-        out.writeInt(12 + code.length);
+        out.writeInt(12 + PADDING_BYTES + code.length);
         shorts(out, 1, locals);
-        out.writeInt(code.length);
+        out.writeInt(PADDING_BYTES + code.length);
+        out.write(new byte[PADDING_BYTES]); // nop
         for (int each : code) {
             out.writeByte(each);
         }
