@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.loop;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +15,16 @@ public final class OpenCalls {
     private static final int STRIPES = 16;
     private static final int MIN_SWEEP_SIZE = 8;
 
+    /** A smaller result costs less than its call, so the number of calls bounds such results. */
+    private static final int MIN_RESULT_BYTES = 256;
+
+    /** The results that finished calls may retain, in total and for each unfinished call. */
+    private static final long RETAINED_BYTES = 64 << 10;
+
+    private static final long RETAINED_BYTES_PER_CALL = 128;
+
     private final Stripe[] stripes = new Stripe[STRIPES];
+    private final AtomicLong bytesUntilSweep = new AtomicLong(RETAINED_BYTES);
     private volatile @Nullable HostFailure failure;
     private volatile @Nullable Thread abortingThread;
 
@@ -38,7 +48,7 @@ public final class OpenCalls {
         }
 
         /** Allocates nothing, and loses no call if an error interrupts it. */
-        synchronized void sweep() {
+        synchronized int sweep() {
             int kept = 0;
             for (int i = 0; i < calls.size(); i++) {
                 Call call = calls.get(i);
@@ -50,6 +60,7 @@ public final class OpenCalls {
                 calls.remove(calls.size() - 1);
             }
             sweepSize = Math.max(MIN_SWEEP_SIZE, 2 * kept);
+            return kept;
         }
 
         synchronized List<Call> copy() {
@@ -70,11 +81,23 @@ public final class OpenCalls {
         }
     }
 
+    /**
+     * Records that a call has finished with a result. The call keeps it reachable until the next
+     * sweep, so large results bring that sweep forward.
+     */
+    public void finished(int resultBytes) {
+        if (resultBytes >= MIN_RESULT_BYTES && bytesUntilSweep.addAndGet(-resultBytes) < 0) {
+            sweep();
+        }
+    }
+
     /** Releases the results of finished calls, which an idle caller's stripe would retain. */
     void sweep() {
+        long unfinished = 0;
         for (Stripe stripe : stripes) {
-            stripe.sweep();
+            unfinished += stripe.sweep();
         }
+        bytesUntilSweep.set(RETAINED_BYTES + unfinished * RETAINED_BYTES_PER_CALL);
     }
 
     /** Aborts all present and future calls. */

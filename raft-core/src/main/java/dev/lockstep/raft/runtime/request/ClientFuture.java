@@ -29,7 +29,9 @@ public final class ClientFuture<T> {
 
     /** Returns whether this call completed the future. */
     boolean complete(long index, Payload answer) {
-        return future().complete(mapper.of(index, answer));
+        boolean completed = future().complete(mapper.of(index, answer));
+        call.failStop().calls().finished(answer.size());
+        return completed;
     }
 
     /** Returns whether this call completed the future. */

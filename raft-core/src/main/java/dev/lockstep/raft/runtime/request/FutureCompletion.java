@@ -9,27 +9,40 @@ import org.jspecify.annotations.Nullable;
 
 /** Completes a local client's future with a proposal's outcome. */
 public final class FutureCompletion implements Completion {
-    private final ClientFuture<?> future;
     private final @Nullable ProposalMeter meter;
+
+    /**
+     * Null once there is a result, which a proposal that is still queued must not keep reachable. A
+     * thread that sees the earlier value only repeats an outcome, which has no effect.
+     */
+    private @Nullable ClientFuture<?> pending;
 
     /** Creates a completion. The meter is null if the proposal is not measured. */
     public FutureCompletion(ClientFuture<?> future, @Nullable ProposalMeter meter) {
-        this.future = future;
+        this.pending = future;
         this.meter = meter;
     }
 
     @Override
     public boolean isAbandoned() {
-        return future.call().isAbandoned();
+        ClientFuture<?> future = pending;
+        return future == null || future.call().isAbandoned();
     }
 
     @Override
     public void routed(PendingCall.Route route) {
-        future.call().routed(route);
+        ClientFuture<?> future = pending;
+        if (future != null) {
+            future.call().routed(route);
+        }
     }
 
     @Override
     public void done(long index, Payload result) {
+        ClientFuture<?> future = pending;
+        if (future == null) {
+            return;
+        }
         long answeredNanos = meter == null ? 0 : meter.now();
         // The caller is already on an apply thread or the completion loop.
         future.call()
@@ -40,11 +53,13 @@ public final class FutureCompletion implements Completion {
                             }
                         },
                         result.size());
+        pending = null;
     }
 
     @Override
-    public ResultReceiver receiver() {
-        return future.call();
+    public @Nullable ResultReceiver receiver() {
+        ClientFuture<?> future = pending;
+        return future == null ? null : future.call();
     }
 
     @Override
@@ -58,6 +73,10 @@ public final class FutureCompletion implements Completion {
     }
 
     private void fail(RuntimeException cause, Consumer<ProposalMeter> count) {
+        ClientFuture<?> future = pending;
+        if (future == null) {
+            return;
+        }
         future.call()
                 .deliver(
                         () -> {

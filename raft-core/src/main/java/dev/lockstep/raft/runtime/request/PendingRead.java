@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,14 @@ public final class PendingRead {
 
     private boolean isConfirmed;
 
-    private final ClientFuture<?> answer;
+    /**
+     * These two are replaced after a large result, which a read that is still queued must not keep
+     * reachable. Any thread may see either value.
+     */
+    private @Nullable ClientFuture<?> pending;
+
+    private ResultReceiver receiver;
+
     private final PendingBytes pendingBytes;
     private final AtomicBoolean ended = new AtomicBoolean();
 
@@ -41,7 +49,8 @@ public final class PendingRead {
         this.query = question;
         this.begunNanos = begunNanos;
         this.deadlineNanos = deadlineNanos;
-        this.answer = answer;
+        this.pending = answer;
+        this.receiver = answer.call();
         this.pendingBytes = pendingBytes;
     }
 
@@ -59,11 +68,14 @@ public final class PendingRead {
     }
 
     public void routed(PendingCall.Route route) {
-        answer.call().routed(route);
+        ClientFuture<?> answer = pending;
+        if (answer != null) {
+            answer.call().routed(route);
+        }
     }
 
     public ResultReceiver receiver() {
-        return answer.call();
+        return receiver;
     }
 
     public @Nullable LeaseCheck leaseCheck() {
@@ -108,14 +120,21 @@ public final class PendingRead {
 
     /** Completes the read. Called on an apply thread or the completion loop. */
     public void complete(long index, Payload result) {
-        if (end()) {
+        ClientFuture<?> answer = pending;
+        if (answer != null && end()) {
             answer.call().deliverFromLoop(() -> answer.complete(index, result), result.size());
+            if (result.size() > ResultAccount.SMALL_BYTES) {
+                ResultAccount account = receiver.account();
+                receiver = () -> account;
+                pending = null;
+            }
         }
     }
 
     /** Fails the read. Thread-safe. */
     public void fail(NotDone cause) {
-        if (end()) {
+        ClientFuture<?> answer = pending;
+        if (answer != null && end()) {
             answer.call().deliver(() -> answer.fail(cause));
         }
     }
