@@ -59,6 +59,37 @@ class CommitQueueTest {
     }
 
     @Test
+    void entryAboveTheMemoryLimitWaitsUntilTheLimitRises() {
+        CoreProbe probe = CoreProbe.follower(applying(9), 3, new HardState(2, null));
+        probe.core.limitApplyingBytes(ENTRY_BYTES - 1);
+        probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2), 3);
+        assertThat(probe.applied()).isEmpty();
+        assertThat(probe.core.blockedApplyBytes()).isEqualTo(ENTRY_BYTES);
+
+        probe.core.limitApplyingBytes(2L * ENTRY_BYTES);
+        probe.event(Event.Wake.INSTANCE);
+        assertThat(probe.applied()).containsExactly(1L, 2L);
+        assertThat(probe.core.blockedApplyBytes()).isZero();
+    }
+
+    @Test
+    void followerEvictsSyncedUncommittedEntriesAndReloadsThem() {
+        CoreProbe probe = CoreProbe.follower(applying(9), 3, new HardState(2, null));
+        probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2, 2, 2, 2), 1);
+        probe.syncAll();
+        assertThat(probe.applied()).containsExactly(1L);
+        probe.event(new Event.Applied(1));
+        probe.core.freeMemory();
+        assertThat(probe.core.logHeapBytes()).as("entries and ring").isZero();
+
+        probe.append(2, 2, at(2, 6), List.of(), 6);
+        answer(probe, probe.effects(Effect.Load.class).get(0));
+        assertThat(probe.applied()).containsExactly(2L, 3L, 4L, 5L, 6L);
+        probe.event(new Event.Applied(6));
+        assertThat(probe.core.unappliedBytes()).isZero();
+    }
+
+    @Test
     void dispatchesNoMoreThanTheBoundUntilItIsApplied() {
         CoreProbe probe = CoreProbe.follower(applying(3), 3, new HardState(2, null));
         probe.append(2, 2, at(0, 0), logFrom(1, 2, 2, 2, 2, 2, 2, 2), 7);

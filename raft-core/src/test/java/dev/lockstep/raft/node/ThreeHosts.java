@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -42,6 +43,7 @@ final class ThreeHosts implements AutoCloseable {
     private Clock clock = Clock.SYSTEM;
     private @Nullable Executor callbacks;
     private @Nullable Long seed;
+    private long memoryBytes = MemoryBudget.defaultLimitBytes();
     private Function<String, RaftListener> listeners = node -> new RaftListener() {};
 
     ThreeHosts(RaftOptions options) {
@@ -97,6 +99,12 @@ final class ThreeHosts implements AutoCloseable {
         return this;
     }
 
+    /** For hosts that start from now on. */
+    ThreeHosts memoryBytes(long next) {
+        memoryBytes = next;
+        return this;
+    }
+
     RaftHost host(String node) {
         return hosts.get(node);
     }
@@ -125,6 +133,7 @@ final class ThreeHosts implements AutoCloseable {
                         .storage(disk(node))
                         .transport(carrier.apply(network.transport()))
                         .options(options)
+                        .memoryBytes(memoryBytes)
                         .coreThreads(2)
                         .applyThreads(1)
                         .stallTimeout(stallTimeout)

@@ -55,6 +55,11 @@ class FlippableMachine implements StateMachine {
     }
 
     @Override
+    public boolean isEssential(Payload command) {
+        return machine.isEssential(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

@@ -94,6 +94,11 @@ final class StoredMachine implements DurableStateMachine {
     }
 
     @Override
+    public boolean isEssential(Payload command) {
+        return machine.isEssential(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

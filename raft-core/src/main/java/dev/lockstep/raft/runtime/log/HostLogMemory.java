@@ -8,6 +8,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** The limits on log entries in memory that all core loops of a host share. Thread-safe. */
 public final class HostLogMemory {
+    /** The cache keeps the budget divided by this, so that entries in flight are not reloaded. */
+    private static final int MIN_CACHE_DIVISOR = 64;
+
     final MemoryBudget budget;
     final List<EntryCacheLimiter> limiters = new CopyOnWriteArrayList<>();
 
@@ -31,7 +34,10 @@ public final class HostLogMemory {
 
     boolean mustEvict() {
         long cached = budget.usedBytes(MemoryUse.CACHE);
-        return cached > 0 && (entryBytes() > cacheBytes || budget.freeBytes(MemoryUse.CACHE) < 0);
+        return cached > 0
+                && (entryBytes() > cacheBytes
+                        || (cached > budget.limitBytes() / MIN_CACHE_DIVISOR
+                                && budget.freeBytes(MemoryUse.CACHE) < 0));
     }
 
     /** Returns whether the entries exceed both configured limits together. */

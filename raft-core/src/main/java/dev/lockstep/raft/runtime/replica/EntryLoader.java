@@ -30,7 +30,7 @@ final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
 
     /** The charge for which a read waits, unless it asks for less. */
-    private static final int MIN_PAGE_BYTES = 64 << 10;
+    private static final int MIN_PAGE_BYTES = 16 << 10;
 
     private final GroupId group;
     private final Replica replica;
@@ -99,7 +99,8 @@ final class EntryLoader {
             readWhenFree(effect, termThen, page); // does nothing if the replica has closed
             return;
         }
-        long share = Math.min(free / 2, GroupAccount.headroomBytes(budget));
+        long headroom = GroupAccount.headroomBytes(budget);
+        long share = Math.min((free - headroom) / 2, headroom);
         int maxBytes = (int) Math.min(effect.maxBytes(), Math.max(granted, share));
         page.set(maxBytes);
         try {

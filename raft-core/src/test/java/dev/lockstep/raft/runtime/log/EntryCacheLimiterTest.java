@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,21 @@ class EntryCacheLimiterTest {
         busy.holds(45);
         newcomer.holds(60);
         assertThat(held()).containsExactly(0L, 0L, 60L);
+    }
+
+    @Test
+    void cacheShrinksWhenOtherUsesGrow() {
+        HostLogMemory unlimited = new HostLogMemory(budget, Integer.MAX_VALUE, 0);
+        EntryCacheLimiter idleLoop = new EntryCacheLimiter(unlimited, Runnable::run);
+        Holder idle = new Holder();
+        idle.bytes = 200_000;
+        idleLoop.used(idle.account);
+        assertThat(budget.usedBytes(MemoryUse.CACHE)).isEqualTo(200_000);
+
+        budget.account(MemoryUse.REQUESTS).charge(400_000);
+        new EntryCacheLimiter(unlimited, Runnable::run).used(new Holder().account);
+        assertThat(idle.bytes).isZero();
+        assertThat(budget.usedBytes(MemoryUse.CACHE)).isZero();
     }
 
     @Test

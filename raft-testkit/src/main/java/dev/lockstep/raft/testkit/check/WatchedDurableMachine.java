@@ -88,6 +88,11 @@ final class WatchedDurableMachine implements DurableStateMachine {
     }
 
     @Override
+    public boolean isEssential(Payload command) {
+        return watched.isEssential(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return watched.query(question);
     }

@@ -53,6 +53,11 @@ final class WatchedStateMachine implements StateMachine {
     }
 
     @Override
+    public boolean isEssential(Payload command) {
+        return machine.isEssential(command);
+    }
+
+    @Override
     public Payload query(Payload question) {
         return machine.query(question);
     }

@@ -64,6 +64,11 @@ final class Instance implements StateMachine {
     }
 
     @Override
+    public boolean isEssential(Payload command) {
+        return machine.isEssential(command);
+    }
+
+    @Override
     public Payload query(Payload query) {
         return call(() -> "query() of " + Values.show(query), () -> machine.query(query));
     }
