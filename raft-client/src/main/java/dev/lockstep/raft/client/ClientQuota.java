@@ -28,9 +28,6 @@ final class ClientQuota {
 
     private static final Duration RETRY_AFTER = Duration.ofMillis(10);
 
-    /** Responses up to this size are always sent. The request limits bound their total. */
-    private static final int SMALL_RESPONSE_BYTES = 1024;
-
     private final Limits limits;
     private final Map<SessionKey, Long> sessionDeadlines = new HashMap<>();
     private int connections;
@@ -99,31 +96,8 @@ final class ClientQuota {
         unsentBytes += deltaBytes;
     }
 
-    /** Returns the response, or a failure in its place if it cannot be buffered. */
-    Response bounded(Request request, Response response) {
-        long bytes = response.dataBytes();
-        boolean tooLarge = bytes > FrameHandler.MAX_RESPONSE_BYTES;
-        if (!tooLarge && (bytes <= SMALL_RESPONSE_BYTES || unsentBytes < limits.bytes)) {
-            return response;
-        }
-        if (request instanceof Request.Read || request instanceof Request.NextEvents) {
-            return new Response.Failure(
-                    tooLarge
-                            ? new NotDone(
-                                    NotDone.Reason.TOO_LARGE,
-                                    "the response of "
-                                            + bytes
-                                            + " bytes is too large to send; ask for less")
-                            : overloaded("maxBytesPerClient in unread responses"));
-        }
-        return new Response.Failure(
-                new OutcomeUnknown(
-                        "the command was applied, but its response of "
-                                + bytes
-                                + " bytes was dropped because "
-                                + (tooLarge
-                                        ? "it is too large"
-                                        : "this client has reached maxBytesPerClient in unread responses")));
+    boolean hasTooManyUnsentBytes() {
+        return unsentBytes >= limits.bytes;
     }
 
     /** Counts a session that is being opened, or throws {@link NotDone}. */
@@ -165,7 +139,7 @@ final class ClientQuota {
                 && sessionDeadlines.isEmpty();
     }
 
-    private static Overloaded overloaded(String limit) {
+    static Overloaded overloaded(String limit) {
         return new Overloaded(
                 "this client has reached "
                         + limit

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.client.wire.FrameHandler;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventPage;
@@ -36,6 +39,7 @@ final class RequestDispatcher {
     private final ServerRuntime server;
     private final ClientIdentity client;
     private final ClientQuota quota;
+    private final ConnectionMemory memory;
     private final BiConsumer<Long, Response> responses;
     private final Map<String, ServedGroup> batchGroups = new HashMap<>();
     private final Map<String, Rejection> rejections = new HashMap<>();
@@ -51,10 +55,12 @@ final class RequestDispatcher {
             ServerRuntime server,
             ClientIdentity client,
             ClientQuota quota,
+            ConnectionMemory memory,
             BiConsumer<Long, Response> responses) {
         this.server = server;
         this.client = client;
         this.quota = quota;
+        this.memory = memory;
         this.responses = responses;
     }
 
@@ -179,6 +185,12 @@ final class RequestDispatcher {
             served.requireLeader();
         }
         quota.acquire(request);
+        try {
+            memory.acquire(request);
+        } catch (NotDone e) {
+            quota.release(request);
+            throw e;
+        }
     }
 
     private static boolean needsLeader(Request request) {
@@ -274,19 +286,35 @@ final class RequestDispatcher {
         }
         // An immediate rejection must be recorded before the next proposal is read.
         Executor executor = result.isDone() ? this::runOnLoop : server.loop();
+        ResultAccount results = memory.results();
         var unused =
-                result.handle(
+                results.watch(result).handle(
                         (value, cause) -> {
+                            // Charged on this thread, before the state machine builds the next.
+                            long bytes = chargedBytes(value);
+                            if (bytes > 0) {
+                                results.charge(bytes);
+                            }
                             executor.execute(
-                                    () ->
+                                    () -> {
                                             finish(
                                                     id,
                                                     request,
                                                     cause == null
                                                             ? mapper.apply(value)
-                                                            : failure(cause)));
+                                                            : failure(cause));
+                                            results.release(bytes);
+                                    });
                             return id;
                         });
+    }
+
+    /** A page of events shares its data with the group's buffer until it is written. */
+    private static long chargedBytes(@Nullable Object result) {
+        Object data = result instanceof Stamped stamped ? stamped.answer() : result;
+        return data instanceof Payload payload && payload.size() > ResultAccount.SMALL_BYTES
+                ? payload.size()
+                : 0;
     }
 
     private void runOnLoop(Runnable task) {
@@ -306,6 +334,7 @@ final class RequestDispatcher {
     private void finish(long id, Request.ToGroup request, Response response) {
         running--;
         quota.release(request);
+        memory.release(request);
         if (request instanceof Request.NextEvents) {
             parked.remove(id);
         } else if (request instanceof Request.Proposal) {
@@ -314,8 +343,28 @@ final class RequestDispatcher {
         if (response instanceof Response.Failure failure) {
             fail(id, request, failure.cause());
         } else {
-            responses.accept(id, quota.bounded(request, response));
+            responses.accept(id, bounded(request, response));
         }
+    }
+
+    /** Returns the response, or a failure in its place if it cannot be sent. */
+    private Response bounded(Request request, Response response) {
+        long bytes = response.dataBytes();
+        if (bytes > FrameHandler.MAX_RESPONSE_BYTES) {
+            String problem = "response of " + bytes + " bytes is too large to send";
+            return new Response.Failure(
+                    request instanceof Request.Proposal
+                            ? new OutcomeUnknown("the command was applied, but its " + problem)
+                            : new NotDone(NotDone.Reason.TOO_LARGE, "the " + problem + "; ask for less"));
+        }
+        if (bytes > ResultAccount.SMALL_BYTES
+                && !(request instanceof Request.Proposal)
+                && (quota.hasTooManyUnsentBytes()
+                        || (request instanceof Request.NextEvents && !memory.results().hasRoom(bytes)))) {
+            return new Response.Failure(
+                    ClientQuota.overloaded("maxBytesPerClient, or its share of the memory budget, in unread responses"));
+        }
+        return response;
     }
 
     private void fail(long id, Request.ToGroup request, RaftException cause) {

@@ -28,18 +28,23 @@ final class ServerConnection extends FrameHandler {
 
     private final ServerRuntime server;
     private final InetSocketAddress remote;
+    private final ConnectionMemory memory;
+    private final PartialFrames.Reservation frame;
     private @Nullable ClientQuota quota;
     private @Nullable RequestDispatcher dispatcher;
     private long heartbeatNanos = System.nanoTime();
     private long ageMillis;
     private long idleMillis;
     private long unsentBytes;
+    private boolean oversizedBuffer;
     private boolean closeAnnounced;
     private long lingerMillis;
 
     ServerConnection(ServerRuntime server, InetSocketAddress remote) {
         this.server = server;
         this.remote = remote;
+        this.memory = new ConnectionMemory(server.host().memory(), server.limits().bytes());
+        this.frame = server.partialFrames().reservation(this::readWhileWritable);
     }
 
     /** Returns whether this connection comes from an address and is still in its handshake. */
@@ -94,8 +99,17 @@ final class ServerConnection extends FrameHandler {
     }
 
     @Override
+    protected void awaiting(int frameBytes, int bufferBytes) {
+        if (!frame.acquire(frameBytes, bufferBytes)) {
+            drop("too many connections are sending large requests for the memory budget");
+        }
+    }
+
+    @Override
     protected void received(long id, ByteBuf body) throws IOException {
         idleMillis = 0;
+        oversizedBuffer |= frame.isActive();
+        frame.release();
         Request request = Request.read(body);
         if (dispatcher == null) {
             try {
@@ -130,7 +144,7 @@ final class ServerConnection extends FrameHandler {
                 new ClientIdentity(
                         remote, certificate, hello.token().isEmpty() ? null : hello.token());
         quota = server.connect(client);
-        dispatcher = new RequestDispatcher(server, client, quota, this::write);
+        dispatcher = new RequestDispatcher(server, client, quota, memory, this::write);
         write(0, new Response.Done());
     }
 
@@ -139,6 +153,10 @@ final class ServerConnection extends FrameHandler {
         // The superclass would keep reading while reads are suspended, as it sees no decoded
         // message.
         discardSomeReadBytes();
+        if (oversizedBuffer && !frame.isActive()) {
+            oversizedBuffer = false;
+            trimReadBuffer();
+        }
         if (dispatcher != null) {
             dispatcher.endOfBatch();
             long now = System.nanoTime();
@@ -151,12 +169,13 @@ final class ServerConnection extends FrameHandler {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
-        context.channel().config().setAutoRead(context.channel().isWritable());
+        readWhileWritable(!frame.isWaiting());
     }
 
     @Override
     protected void unsentChanged(int deltaBytes) {
         unsentBytes += deltaBytes;
+        memory.unsentChanged(deltaBytes);
         if (quota != null) {
             quota.unsentChanged(deltaBytes);
         }
@@ -168,6 +187,12 @@ final class ServerConnection extends FrameHandler {
             drop("it made no authorized request within handshakeTimeout");
         } else if (idleMillis >= IDLE_MILLIS) {
             drop("it is silent or does not read its responses");
+        } else if (memory.tickAndCheckStall(elapsedMillis, unsentBytes > 0)) {
+            drop("it does not read its responses, and the memory budget is used up");
+        } else if (frame.tickAndCheckStall(elapsedMillis)) {
+            drop("it sends a request too slowly, and others wait for that memory");
+        } else if (!frame.isActive()) {
+            trimReadBuffer();
         }
         ageMillis += elapsedMillis;
         idleMillis += elapsedMillis;
@@ -196,6 +221,8 @@ final class ServerConnection extends FrameHandler {
 
     void close() {
         disconnect();
+        frame.release();
+        memory.close();
         if (server.remove(this) && dispatcher != null && quota != null) {
             dispatcher.close();
             quota.disconnected();

@@ -43,6 +43,7 @@ final class ServerRuntime {
     private final ServerSecurity security;
     private final ClientQuota.Limits limits;
     private final NetworkLoop loop;
+    private final PartialFrames partialFrames;
     private final Set<ServerConnection> connections = new HashSet<>();
     private final Map<String, ClientQuota> quotas = new HashMap<>();
     private final LogThrottle warnings = new LogThrottle();
@@ -54,6 +55,7 @@ final class ServerRuntime {
         this.host = host;
         this.security = security;
         this.limits = limits;
+        partialFrames = new PartialFrames(host.memory());
         loop = new NetworkLoop("lockstep-client-server-" + host.identity().node(), security.tls());
     }
 
@@ -67,6 +69,10 @@ final class ServerRuntime {
 
     ClientQuota.Limits limits() {
         return limits;
+    }
+
+    PartialFrames partialFrames() {
+        return partialFrames;
     }
 
     NetworkLoop loop() {

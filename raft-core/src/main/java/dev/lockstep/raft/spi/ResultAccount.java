@@ -79,7 +79,7 @@ public final class ResultAccount implements AutoCloseable {
      * flight were expected to add.
      */
     public boolean isOverdrawn() {
-        long slack = 2 * windowBytes();
+        long slack = 2 * windowBytes(budget);
         long held = bytes();
         if (held <= slack && budget.usedBytes(MemoryUse.RESULTS) <= slack) {
             return false; // reads one counter instead of all
@@ -89,7 +89,7 @@ public final class ResultAccount implements AutoCloseable {
     }
 
     /** Returns the total expected size of the results of one group's commands in flight. */
-    public long windowBytes() {
+    public static long windowBytes(MemoryBudget budget) {
         return Math.min(MAX_WINDOW_BYTES, budget.limitBytes() / 16);
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
@@ -38,7 +39,11 @@ public final class ClientRuntime {
     private static final long DRAIN_MILLIS = 1000;
     private static final long DRAIN_POLL_NANOS = 2_000_000;
     private static final int MAX_REFERRALS = 16;
-    private static final long MAX_PENDING_BYTES = 64 << 20;
+
+    /** Bounds the results that wait for the callback thread. */
+    private static final long HEAP_SHARE_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+    static final long MAX_PENDING_BYTES = Math.min(64 << 20, HEAP_SHARE_BYTES);
 
     private final ClientSettings settings;
     private final NetworkLoop loop;
@@ -46,6 +51,7 @@ public final class ClientRuntime {
     private final ExecutorService lookups =
             Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-client-dns", true));
     private final AtomicLong pendingBytes = new AtomicLong();
+    private final AtomicLong undeliveredBytes = new AtomicLong();
     private final Map<String, GroupHistory> histories = new ConcurrentHashMap<>();
     private boolean closed; // guarded by this
 
@@ -112,15 +118,23 @@ public final class ClientRuntime {
                         pin,
                         response -> {
                             observer.accept(response);
-                            Runnable completion = completion(future, response, mapper);
+                            Response kept = direct ? response : keptOrDropped(request, response);
+                            long resultBytes = direct ? 0 : chargedBytes(kept);
+                            if (resultBytes > 0) {
+                                undeliveredBytes.addAndGet(resultBytes);
+                            }
+                            Runnable completion = completion(future, kept, mapper);
                             completer.execute(
                                     () -> {
                                         pendingBytes.addAndGet(-Call.weightBytes(request));
+                                        if (resultBytes > 0) {
+                                            undeliveredBytes.addAndGet(-resultBytes);
+                                        }
                                         completion.run();
                                     });
                         });
         call.future = future;
-        NotDone refusal = submit(call);
+        NotDone refusal = !direct && !call.awaitsEvents() && undeliveredBytes.get() > HEAP_SHARE_BYTES ? slowCallbacks() : submit(call);
         if (refusal != null) {
             observer.accept(new Response.Failure(refusal));
             future.completeExceptionally(refusal);
@@ -141,6 +155,37 @@ public final class ClientRuntime {
                             });
         }
         return future;
+    }
+
+    private static long chargedBytes(Response response) {
+        long bytes = response.dataBytes();
+        return bytes > ResultAccount.SMALL_BYTES ? bytes : 0;
+    }
+
+    /** Turns a large result that can be requested again into a retry while callbacks lag. */
+    Response keptOrRetried(Call call, Response response) {
+        return undeliveredBytes.get() > HEAP_SHARE_BYTES && !call.isProposal() && chargedBytes(response) > 0
+                ? new Response.Failure(slowCallbacks())
+                : response;
+    }
+
+    private Response keptOrDropped(Request request, Response response) {
+        if (request instanceof Request.Proposal
+                && undeliveredBytes.get() > 2 * HEAP_SHARE_BYTES
+                && chargedBytes(response) > 0) {
+            return new Response.Failure(
+                    new OutcomeUnknown(
+                            "the command was applied, but its result was dropped, because results"
+                                    + " that wait for this client's callbacks fill a quarter of the heap"));
+        }
+        return response;
+    }
+
+    private static Overloaded slowCallbacks() {
+        return new Overloaded(
+                "results that wait for this client's callbacks fill an eighth of the heap; nothing"
+                        + " was done. Make the callbacks faster, or send fewer requests at once",
+                Duration.ofMillis(100));
     }
 
     private static <T> Runnable completion(
@@ -169,7 +214,7 @@ public final class ClientRuntime {
         }
         if (!call.awaitsEvents() && pendingBytes.get() >= MAX_PENDING_BYTES) {
             return new Overloaded(
-                    "this client has 64 MiB of pending requests; nothing was done. Wait for some to complete",
+                    "this client has " + (MAX_PENDING_BYTES >> 20) + " MiB of pending requests; nothing was done. Wait for some to complete",
                     Duration.ofMillis(100));
         }
         pendingBytes.addAndGet(Call.weightBytes(call.request));

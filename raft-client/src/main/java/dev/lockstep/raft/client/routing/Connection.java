@@ -71,7 +71,7 @@ final class Connection extends FrameHandler {
     }
 
     boolean isWritable() {
-        return !closed && unsentBytes < 16L * MAX_UNSENT_BYTES;
+        return !closed && unsentBytes < ClientRuntime.MAX_PENDING_BYTES / 4;
     }
 
     int maxRequestBytes() {

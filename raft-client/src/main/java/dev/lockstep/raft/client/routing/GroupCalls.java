@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** Sends one group's calls, and retries them until their deadline. Runs on the event loop. */
 final class GroupCalls implements Router.Listener {
     private static final int WINDOW_REQUESTS = 2048;
-    private static final int WINDOW_BYTES = 8 << 20;
+    private static final long WINDOW_BYTES = ClientRuntime.MAX_PENDING_BYTES / 8;
 
     /** How long proposals on a host that has lost contact may hold up later ones. */
     private static final long ABANDON_MILLIS = 1000;
@@ -158,7 +158,8 @@ final class GroupCalls implements Router.Listener {
         call.requestId =
                 connection.send(
                         request,
-                        response -> {
+                        received -> {
+                            Response response = client.keptOrRetried(call, received);
                             attemptEnded(call);
                             if (response instanceof Response.Failure failure) {
                                 attemptFailed(call, failure, connection);

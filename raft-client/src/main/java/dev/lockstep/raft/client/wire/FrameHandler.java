@@ -40,7 +40,25 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     /** Handles a frame. The buffer is valid only during the call. */
     protected abstract void received(long id, ByteBuf body) throws IOException;
 
-    /** Reports a change in the number of bytes that wait for the socket. */
+    /** Reports, after each read, a frame that has not arrived in full. */
+    protected void awaiting(int frameBytes, int bufferBytes) {}
+
+    /** Frees the part of the read buffer that holds no unread bytes. */
+    protected final void trimReadBuffer() {
+        ByteBuf buffer = internalBuffer();
+        if (buffer.refCnt() == 1 && buffer.capacity() > 2 * buffer.readableBytes() + MIN_BATCH_BYTES) {
+            buffer.discardReadBytes().capacity(buffer.readableBytes());
+        }
+    }
+
+    /** Stops or resumes reading from the socket. */
+    protected final void readWhileWritable(boolean allowed) {
+        if (channel != null) {
+            channel.config().setAutoRead(allowed && channel.isWritable());
+        }
+    }
+
+    /** Reports a change in the size of the buffers that wait for the socket. */
     protected void unsentChanged(int deltaBytes) {}
 
     @Override
@@ -60,6 +78,7 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
                                 + "; check the port, and that both ends or neither use TLS");
             }
             if (in.readableBytes() - HEADER_BYTES < length) {
+                awaiting(length, in.capacity());
                 return;
             }
             int expected = in.skipBytes(Integer.BYTES).readInt();
@@ -84,6 +103,11 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
             channel.eventLoop().execute(this::flush);
             out = channel.alloc().ioBuffer(nextBatchBytes);
             batch = out;
+        }
+        if (body.dataBytes() > BATCH_BYTES) {
+            // Growing on demand would round up to a power of two.
+            long needed = out.writerIndex() + body.dataBytes() + MIN_BATCH_BYTES;
+            out.capacity(Math.max(out.capacity(), Math.toIntExact(needed)));
         }
         int start = out.writerIndex();
         body.writeTo(out.writeZero(HEADER_BYTES).writeLong(id));
@@ -111,8 +135,8 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
             return;
         }
         batch = null;
-        int bytes = out.readableBytes();
-        nextBatchBytes = Math.max(MIN_BATCH_BYTES, Math.min(bytes, BATCH_BYTES));
+        int bytes = out.capacity();
+        nextBatchBytes = Math.max(MIN_BATCH_BYTES, Math.min(out.readableBytes(), BATCH_BYTES));
         unsentChanged(bytes);
         var unused =
                 target.writeAndFlush(out)

@@ -15,6 +15,8 @@ public final class ApplyLoad {
 
     private final CostEstimate cost = new CostEstimate();
 
+    private final ResultSize resultSize = new ResultSize();
+
     // Written for every command, so without a fence.
     private final AtomicLong busyUntilNanos = new AtomicLong();
     private final AtomicLong index = new AtomicLong();
@@ -94,6 +96,11 @@ public final class ApplyLoad {
     /** Returns a low estimate of the time per command, or 0 if it is unknown. */
     long commandNanos(long nowNanos) {
         return cost.nanos(nowNanos);
+    }
+
+    /** Returns the expected size of a command's result. */
+    ResultSize resultSize() {
+        return resultSize;
     }
 
     void reached(long entryIndex) {

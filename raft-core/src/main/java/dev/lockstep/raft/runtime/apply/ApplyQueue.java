@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import java.util.function.Consumer;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -56,6 +57,15 @@ public final class ApplyQueue implements Executor {
 
     private int dueTurn;
 
+    /** The task that precedes all others after a pause. */
+    private @Nullable Runnable interrupted;
+
+    /** Set from the request for a pause to the end of that turn. */
+    private @Nullable Consumer<Runnable> pauseTimer;
+
+    private final AtomicBoolean paused = new AtomicBoolean();
+    private volatile boolean pausesEnded;
+
     ApplyQueue(
             GroupId group, ApplyScheduler scheduler, QueryLoops.Share queryThreads, Clock clock) {
         this.group = group;
@@ -72,10 +82,36 @@ public final class ApplyQueue implements Executor {
 
     private void schedule() {
         if (!isDue.get() && isDue.compareAndSet(false, true)) {
-            dueNanos = clock.nanoTime();
-            dueTurn = scheduler.turns();
-            load.longStepStarted(dueNanos);
-            scheduler.add(this);
+            requestTurn();
+        }
+    }
+
+    private void requestTurn() {
+        dueNanos = clock.nanoTime();
+        dueTurn = scheduler.turns();
+        load.longStepStarted(dueNanos);
+        scheduler.add(this);
+    }
+
+    /**
+     * Frees the thread for other groups once the calling task returns.
+     *
+     * @param rest runs before all queued tasks when the pause ends
+     * @param timer receives the action that ends the pause
+     */
+    void pause(Runnable rest, Consumer<Runnable> timer) {
+        interrupted = rest;
+        pauseTimer = timer;
+    }
+
+    void endPauses() {
+        pausesEnded = true;
+        resume();
+    }
+
+    private void resume() {
+        if (paused.compareAndSet(true, false)) {
+            requestTurn();
         }
     }
 
@@ -89,13 +125,14 @@ public final class ApplyQueue implements Executor {
             long tookNanos = 0;
             load.turnStarted(begunNanos - dueNanos, scheduler.turns() - dueTurn, begunNanos);
             for (int i = 0; i < MAX_TASKS_PER_TURN; i++) {
-                Runnable task = tasks.poll();
+                Runnable task = interrupted == null ? tasks.poll() : interrupted;
+                interrupted = null;
                 if (task == null) {
                     break;
                 }
                 task.run();
                 tookNanos = clock.nanoTime() - begunNanos;
-                if (tookNanos >= TURN_NANOS) {
+                if (tookNanos >= TURN_NANOS || pauseTimer != null) {
                     break;
                 }
             }
@@ -103,10 +140,25 @@ public final class ApplyQueue implements Executor {
         } finally {
             runner = null;
             turns = turn + 1;
+            endTurn();
+        }
+    }
+
+    private void endTurn() {
+        Consumer<Runnable> timer = pauseTimer;
+        if (timer == null) {
             isDue.set(false);
             if (!tasks.isEmpty()) {
                 schedule();
             }
+            return;
+        }
+        pauseTimer = null;
+        paused.set(true);
+        if (pausesEnded) {
+            resume();
+        } else {
+            timer.accept(this::resume);
         }
     }
 

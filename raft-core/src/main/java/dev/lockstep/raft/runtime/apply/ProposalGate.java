@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The last proposal is rejected as soon as the queue is expected to take too long. The first is
  * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
  * proposal carries no deadline and gets this host's timeout.
+ *
+ * <p>Large results narrow the window, on a follower too. A command is rejected while earlier results
+ * pile up for its receiver.
  *
  * <p>A command that would break its sender's order is returned; see {@link AppendedStreams}.
  * Confined to the core loop.
@@ -143,7 +147,7 @@ public final class ProposalGate {
     public void offer(long nowNanos) {
         refusedLocal = false;
         if (!leads()) {
-            local.offerAll(propose);
+            forward(nowNanos);
             return;
         }
         local.prepareOffers();
@@ -152,7 +156,7 @@ public final class ProposalGate {
             if (isFirstLocal()) {
                 Proposal next = local.firstWaiting();
                 if (next.isFinished() || memory.mayAppend(next.kind, next.payload())) {
-                    local.offerFirst(propose);
+                    offerFirstLocal(nowNanos);
                 } else {
                     noMemory = noMemory == null ? local.outOfLogMemory() : noMemory;
                     local.rejectFirst(noMemory, nowNanos);
@@ -173,6 +177,36 @@ public final class ProposalGate {
         } else {
             stopHolding();
         }
+    }
+
+    private void forward(long nowNanos) {
+        if (resultBytes() == 0) {
+            local.offerAll(propose);
+            return;
+        }
+        local.prepareOffers();
+        while (local.isWaiting() && !awaitsResults()) {
+            offerFirstLocal(nowNanos);
+        }
+    }
+
+    private void offerFirstLocal(long nowNanos) {
+        Proposal next = local.firstWaiting();
+        if (next.isFinished() || memory.hasRoomForResult(next.completion, resultBytes(), next.kind, next.payload())) {
+            local.offerFirst(propose);
+        } else {
+            local.rejectFirst(ResultReceiver.noRoom(), nowNanos);
+        }
+    }
+
+    /** Returns whether a follower forwards no more proposals until large results have arrived. */
+    public boolean awaitsResults() {
+        long bytes = resultBytes();
+        return bytes > 0 && !memory.mayAwaitResult(local.forwardingCount(), bytes);
+    }
+
+    private long resultBytes() {
+        return load.resultSize().bytes();
     }
 
     /** Returns whether proposals are waiting for the state machine. */
@@ -225,7 +259,7 @@ public final class ProposalGate {
         long waitNanos =
                 window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
-        return (kind == EntryKind.SESSION || window.isOpen(unapplied))
+        return (kind == EntryKind.SESSION || (window.isOpen(unapplied) && memory.mayAwaitResult(unapplied, resultBytes())))
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);
     }
 
@@ -309,12 +343,17 @@ public final class ProposalGate {
         } else if (isOvertaken(message.kind(), message.position(), appended)) {
             replies.apply(from, message.id()).notDone(Proposals.overtaken());
         } else if (leads() && !memory.mayAppend(message.kind(), message.payload())) {
-            Overloaded cause = local.outOfLogMemory();
-            replies.apply(from, message.id()).notDone(cause);
-            retryIds.forEach(id -> replies.apply(from, id).notDone(cause));
+            refuse(from, message, retryIds, local.outOfLogMemory());
+        } else if (resultBytes() > 0 && !memory.hasRoomForResult(replies.apply(from, message.id()), resultBytes(), message.kind(), message.payload())) {
+            refuse(from, message, retryIds, ResultReceiver.noRoom());
         } else {
             stepInStream(new Event.Received(from, message), message.stream(), message.position());
         }
+    }
+
+    private void refuse(ReplicaId from, ForwardProposal message, List<Long> retryIds, Overloaded cause) {
+        replies.apply(from, message.id()).notDone(cause);
+        retryIds.forEach(id -> replies.apply(from, id).notDone(cause));
     }
 
     private void propose(Proposal proposal) {

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.runtime.request.ResultReceiver;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -16,6 +19,7 @@ public final class ProposalMemory {
     private final ProposalValidator validator;
     private final GroupAccount log;
     private final GroupAccount held;
+    private final long resultWindowBytes;
 
     /**
      * Creates the checks for one replica.
@@ -27,6 +31,7 @@ public final class ProposalMemory {
         this.core = core;
         this.validator = validator;
         this.log = log;
+        this.resultWindowBytes = ResultAccount.windowBytes(budget);
         this.held = new GroupAccount(budget, MemoryUse.REQUESTS);
     }
 
@@ -36,6 +41,17 @@ public final class ProposalMemory {
 
     boolean mayHold(long heldBytes, EntryKind kind, Payload payload) {
         return allows(held, heldBytes, kind, payload);
+    }
+
+    /** Returns whether a further result of the expected size may be under way. */
+    boolean mayAwaitResult(long inFlight, long resultBytes) {
+        return inFlight < 2 || inFlight * resultBytes < resultWindowBytes;
+    }
+
+    /** Returns whether the receiver of a proposal's result can take one of the expected size. */
+    boolean hasRoomForResult(Completion completion, long resultBytes, EntryKind kind, Payload payload) {
+        ResultReceiver receiver = resultBytes > ResultAccount.SMALL_BYTES ? completion.receiver() : null;
+        return receiver == null || receiver.hasRoom(resultBytes) || validator.isEssential(kind, payload);
     }
 
     /** Returns the account of the forwarded proposals that are held. */

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.runtime.loop.HostResults;
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NodeId;
@@ -19,13 +22,21 @@ import java.util.function.LongSupplier;
 /**
  * Sends replies to requests that other replicas forwarded. A command without a session is never
  * retried, so a reply that the transport rejects is kept and resent until the requester's timeout
- * has passed. Confined to the core loop unless noted.
+ * has passed. Results are charged to the requester's account, which slows its further commands.
+ * Confined to the core loop unless noted.
  */
 final class ReplySender {
     /** An upper bound on the size of a reply without its result. */
     private static final int REPLY_OVERHEAD_BYTES = 4096;
 
+    /** The heap that a queued reply needs beyond its result. */
+    private static final int QUEUED_BYTES = 128;
+
+    /** The transport's queue empties within milliseconds on a healthy link. */
+    private static final Duration LARGE_RESULT_PAUSE = Duration.ofMillis(2);
+
     private final CoreLoop host;
+    private final HostResults results;
     private final GroupTurn turn;
     private final RaftOptions options;
     private final LongSupplier term;
@@ -34,12 +45,11 @@ final class ReplySender {
     /** Replies that the transport rejected, oldest first. No queue is empty. */
     private final Map<ReplicaId, ArrayDeque<Unsent>> unsent = new HashMap<>();
 
-    private long unsentBytes;
     private boolean closed;
 
     private record Unsent(Reply reply, long untilNanos) {
         long bytes() {
-            return REPLY_OVERHEAD_BYTES + (long) reply.result().size();
+            return QUEUED_BYTES + (long) reply.result().size();
         }
     }
 
@@ -51,11 +61,13 @@ final class ReplySender {
      */
     ReplySender(
             CoreLoop host,
+            HostResults results,
             GroupTurn turn,
             RaftOptions options,
             LongSupplier term,
             BiPredicate<ReplicaId, Message> network) {
         this.host = host;
+        this.results = results;
         this.turn = turn;
         this.options = options;
         this.term = term;
@@ -66,23 +78,52 @@ final class ReplySender {
      * Returns a completion, usable on any thread, that replies to the request with the given ID.
      */
     ReplyCompletion to(ReplicaId requester, long id) {
-        return new ReplyCompletion(id, reply -> turn.post(() -> send(requester, reply)));
+        ResultAccount account = results.of(requester.node());
+        return new ReplyCompletion(id, account, reply -> post(requester, reply));
+    }
+
+    private void post(ReplicaId to, Reply reply) {
+        int bytes = reply.result().size();
+        if (bytes <= ResultAccount.SMALL_BYTES) {
+            turn.post(() -> send(to, reply));
+            return;
+        }
+        ResultAccount account = results.of(to.node());
+        account.charge(bytes);
+        turn.post(
+                () -> {
+                    try {
+                        send(to, reply);
+                    } finally {
+                        account.release(bytes);
+                    }
+                });
     }
 
     private void send(ReplicaId to, Reply reply) {
         boolean waits = unsent.containsKey(to) || !trySend(to, reply);
-        if (waits && !closed && unsentBytes <= options.maxPendingBytes()) {
+        if (waits && !closed && mayKeep(to, reply)) {
             Unsent kept =
                     new Unsent(
                             limitSize(reply),
                             host.clock().nanoTime() + options.proposalTimeout().toNanos());
             boolean isFirst = unsent.isEmpty();
             unsent.computeIfAbsent(to, other -> new ArrayDeque<>()).addLast(kept);
-            unsentBytes += kept.bytes();
+            results.of(to.node()).charge(kept.bytes());
             if (isFirst) {
                 scheduleResend(); // must follow the insert: the delay depends on the recipients
             }
         }
+    }
+
+    /**
+     * A large result was bounded before it was built. Other replies are dropped only if a peer
+     * keeps sending requests, takes no reply, and the host has no memory left for results.
+     */
+    private boolean mayKeep(ReplicaId to, Reply reply) {
+        return reply.result().size() > ResultAccount.SMALL_BYTES
+                || host.budget().freeBytes(MemoryUse.RESULTS) > 0
+                || results.of(to.node()).bytes() < host.budget().usedBytes(MemoryUse.RESULTS) / 2;
     }
 
     private boolean trySend(ReplicaId to, Reply reply) {
@@ -108,10 +149,17 @@ final class ReplySender {
     }
 
     private void scheduleResend() {
-        Duration pause =
-                hasPending() ? options.heartbeatInterval().dividedBy(2) : options.electionTimeout();
+        Duration pause = options.electionTimeout();
+        if (hasPending()) {
+            pause = hasLargeResult() ? LARGE_RESULT_PAUSE : options.heartbeatInterval().dividedBy(2);
+        }
         EventLoop.Cancellation unused =
                 turn.at(host.clock().nanoTime() + pause.toNanos(), this::resend);
+    }
+
+    private boolean hasLargeResult() {
+        return unsent.values().stream()
+                .anyMatch(queue -> queue.getFirst().reply().result().size() > ResultAccount.SMALL_BYTES);
     }
 
     private void resend() {
@@ -128,7 +176,7 @@ final class ReplySender {
                 return false;
             }
             waiting.remove();
-            unsentBytes -= next.bytes();
+            results.of(to.node()).release(next.bytes());
         }
         return true;
     }
@@ -143,6 +191,7 @@ final class ReplySender {
     /** Drops the queued replies. Later replies are sent without retries. */
     void close() {
         closed = true;
+        unsent.forEach((to, queue) -> results.of(to.node()).release(queue.stream().mapToLong(Unsent::bytes).sum()));
         unsent.clear();
     }
 }

@@ -88,6 +88,10 @@ final class ForwardedProposals {
         }
     }
 
+    int size() {
+        return awaited.size();
+    }
+
     boolean isEmpty() {
         return awaited.isEmpty();
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
@@ -214,6 +215,11 @@ public final class Proposals {
 
     public void rejectLast(Overloaded cause, long nowNanos) {
         rejectOrPostpone(waiting.removeLast(), cause, nowNanos);
+    }
+
+    /** Returns the number of proposals that await a leader's reply, or are about to. */
+    public int forwardingCount() {
+        return offered.size() + forwarded.size();
     }
 
     public int waitingCount() {
@@ -520,9 +526,24 @@ public final class Proposals {
                                     + " do not retry it"));
             return;
         }
+        int bytes = reply.result().size();
+        ResultReceiver receiver = bytes > ResultAccount.SMALL_BYTES ? proposal.completion.receiver() : null;
+        if (receiver != null && receiver.isOverdrawn()) {
+            finish(proposal, ResultReceiver.dropped(reply.index(), bytes));
+            return;
+        }
         end(proposal);
         proposal.completion.routed(PendingCall.Route.COMPLETION);
-        completionLoop.accept(() -> proposal.completion.done(reply.index(), reply.result()));
+        if (receiver != null) {
+            receiver.account().charge(bytes);
+        }
+        completionLoop.accept(
+                () -> {
+                    if (receiver != null) {
+                        receiver.account().release(bytes);
+                    }
+                    proposal.completion.done(reply.index(), reply.result());
+                });
     }
 
     /** Handles overdue replies. Retries session proposals, and fails the others as unknown. */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NotDone;
@@ -9,12 +10,13 @@ import dev.lockstep.raft.model.Payload;
 import java.util.function.Consumer;
 
 /** Sends a request's outcome to the replica that forwarded it. */
-public final class ReplyCompletion implements Completion {
+public final class ReplyCompletion implements Completion, ResultReceiver {
     private static final long OVERWRITTEN_CODE = 1;
     private static final long LEADER_GONE_CODE = 2;
     static final long INVALID_CODE = 3;
 
     private final long id;
+    private final ResultAccount account;
     private final Consumer<Reply> sender;
 
     /** A reply without its term, which is added when it is sent. */
@@ -24,10 +26,21 @@ public final class ReplyCompletion implements Completion {
         }
     }
 
-    /** Creates a completion. The sender must be thread-safe. */
-    public ReplyCompletion(long id, Consumer<Reply> sender) {
+    /** Creates a completion. The sender must be thread-safe, and charge results to the account. */
+    public ReplyCompletion(long id, ResultAccount account, Consumer<Reply> sender) {
+        this.account = account;
         this.id = id;
         this.sender = sender;
+    }
+
+    @Override
+    public ResultReceiver receiver() {
+        return this;
+    }
+
+    @Override
+    public ResultAccount account() {
+        return account;
     }
 
     @Override

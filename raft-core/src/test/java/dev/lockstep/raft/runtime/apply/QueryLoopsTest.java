@@ -34,6 +34,32 @@ class QueryLoopsTest {
     }
 
     @Test
+    void groupWithoutARunningQueryDoesNotWaitForOtherGroups() {
+        List<ManualLoop> threads = new ArrayList<>();
+        QueryLoops loops =
+                new QueryLoops(
+                        name -> {
+                            threads.add(new ManualLoop());
+                            return threads.get(threads.size() - 1);
+                        },
+                        1);
+        for (int group = 0; group < 20; group++) {
+            GroupTasks busy = loops.share().tasks();
+            for (int i = 0; i < 4; i++) {
+                busy.execute(() -> events.add("slow"));
+            }
+        }
+        assertThat(threads).hasSize(16 + 16);
+
+        loops.share().tasks().execute(() -> events.add("short"));
+        threads.get(32).runAll();
+        assertThat(events).containsExactly("short");
+
+        threads.forEach(ManualLoop::runAll);
+        assertThat(events).hasSize(81);
+    }
+
+    @Test
     void taskWithoutAThreadDoesNotKeepItsGroupFromStopping() {
         GroupTasks tasks =
                 new QueryLoops(

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.ResultAccount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.NotDone;
@@ -20,7 +22,7 @@ class ForwardedFailureTest {
     })
     void followerCanTellAFailoverFromARefusal(NotDone.Reason onLeader, NotDone.Reason onFollower) {
         List<ReplyCompletion.Reply> sent = new ArrayList<>();
-        new ReplyCompletion(7, sent::add).notDone(new NotDone(onLeader, "why"));
+        new ReplyCompletion(7, new ResultAccount(new MemoryBudget(1 << 20)), sent::add).notDone(new NotDone(onLeader, "why"));
 
         NotDone received = ReplyCompletion.causeOf(sent.get(0).in(3));
 
