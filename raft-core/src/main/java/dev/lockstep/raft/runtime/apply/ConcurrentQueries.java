@@ -146,15 +146,21 @@ final class ConcurrentQueries {
 
     /** Returns the result, or null after failing the read. */
     private @Nullable Payload evaluate(PendingRead read, PreparedQuery<Payload> query) {
-        if (!read.receiver().hasRoom(resultSize.bytes())) {
+        long expectedBytes = resultSize.bytes();
+        if (!read.receiver().hasRoom(expectedBytes)) {
             read.fail(ResultReceiver.noRoom());
             return null;
         }
+        // Many threads may be building results at once.
+        ResultAccount account = read.receiver().account();
+        account.charge(expectedBytes);
         try {
             return Objects.requireNonNullElse(query.run(), Payload.EMPTY);
         } catch (Throwable e) {
             read.fail(ApplyFaults.queryFailed(group, e));
             return null;
+        } finally {
+            account.release(expectedBytes);
         }
     }
 
