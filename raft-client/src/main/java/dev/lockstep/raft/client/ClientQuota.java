@@ -1,10 +1,7 @@
 package dev.lockstep.raft.client;
 
-import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
-import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.SessionId;
 import java.time.Duration;

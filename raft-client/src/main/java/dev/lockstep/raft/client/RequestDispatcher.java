@@ -1,20 +1,20 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.FrameHandler;
-import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.SessionRelay;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.ResultAccount;
 import io.netty.util.collection.LongObjectHashMap;
 import io.netty.util.collection.LongObjectMap;
 import java.time.Duration;
@@ -217,7 +217,11 @@ final class RequestDispatcher {
                                     proposal.after()),
                     Response.Result::new);
         } else if (request instanceof Request.Read read) {
-            relay(id, request, group.readStamped(read.query(), read.level()), Response.Result::new);
+            relay(
+                    id,
+                    request,
+                    memory.results().read(() -> group.readStamped(read.query(), read.level())),
+                    Response.Result::new);
         } else if (request instanceof Request.NextEvents events) {
             CompletableFuture<EventPage> page =
                     group.nextEvents(events.prefix(), events.afterIndex());
@@ -288,25 +292,27 @@ final class RequestDispatcher {
         Executor executor = result.isDone() ? this::runOnLoop : server.loop();
         ResultAccount results = memory.results();
         var unused =
-                results.watch(result).handle(
-                        (value, cause) -> {
-                            // Charged on this thread, before the state machine builds the next.
-                            long bytes = chargedBytes(value);
-                            if (bytes > 0) {
-                                results.charge(bytes);
-                            }
-                            executor.execute(
-                                    () -> {
-                                            finish(
-                                                    id,
-                                                    request,
-                                                    cause == null
-                                                            ? mapper.apply(value)
-                                                            : failure(cause));
-                                            results.release(bytes);
-                                    });
-                            return id;
-                        });
+                results.watch(result)
+                        .handle(
+                                (value, cause) -> {
+                                    // Charged on this thread, before the state machine builds the
+                                    // next.
+                                    long bytes = chargedBytes(value);
+                                    if (bytes > 0) {
+                                        results.charge(bytes);
+                                    }
+                                    executor.execute(
+                                            () -> {
+                                                finish(
+                                                        id,
+                                                        request,
+                                                        cause == null
+                                                                ? mapper.apply(value)
+                                                                : failure(cause));
+                                                results.release(bytes);
+                                            });
+                                    return id;
+                                });
     }
 
     /** A page of events shares its data with the group's buffer until it is written. */
@@ -355,14 +361,17 @@ final class RequestDispatcher {
             return new Response.Failure(
                     request instanceof Request.Proposal
                             ? new OutcomeUnknown("the command was applied, but its " + problem)
-                            : new NotDone(NotDone.Reason.TOO_LARGE, "the " + problem + "; ask for less"));
+                            : new NotDone(
+                                    NotDone.Reason.TOO_LARGE, "the " + problem + "; ask for less"));
         }
         if (bytes > ResultAccount.SMALL_BYTES
                 && !(request instanceof Request.Proposal)
                 && (quota.hasTooManyUnsentBytes()
-                        || (request instanceof Request.NextEvents && !memory.results().hasRoom(bytes)))) {
+                        || (request instanceof Request.NextEvents
+                                && !memory.results().hasRoom(bytes)))) {
             return new Response.Failure(
-                    ClientQuota.overloaded("maxBytesPerClient, or its share of the memory budget, in unread responses"));
+                    ClientQuota.overloaded(
+                            "maxBytesPerClient, or its share of the memory budget, in unread responses"));
         }
         return response;
     }

@@ -73,7 +73,9 @@ class ResultMemoryTest {
 
         @Override
         public Payload apply(Command command) {
-            return command.payload().size() == Long.BYTES ? query(command.payload()) : Payload.EMPTY;
+            return command.payload().size() == Long.BYTES
+                    ? query(command.payload())
+                    : Payload.EMPTY;
         }
 
         @Override
@@ -89,9 +91,9 @@ class ResultMemoryTest {
             }
             captures.incrementAndGet();
             return () -> {
-unblocked.join();
-return query(size);
-};
+                unblocked.join();
+                return query(size);
+            };
         }
 
         @Override
@@ -116,7 +118,10 @@ return query(size);
             socket.close();
         }
         try {
-            until(() -> cluster.hosts.values().stream().allMatch(host -> used(host, MemoryUse.RESULTS) == 0));
+            until(
+                    () ->
+                            cluster.hosts.values().stream()
+                                    .allMatch(host -> used(host, MemoryUse.RESULTS) == 0));
         } finally {
             cluster.close();
             executor.shutdown();
@@ -128,7 +133,8 @@ return query(size);
         return host.memory().usedBytes(use);
     }
 
-    private RaftGroup start(UnaryOperator<RaftHost.Builder> setup, String... nodes) throws IOException {
+    private RaftGroup start(UnaryOperator<RaftHost.Builder> setup, String... nodes)
+            throws IOException {
         for (String node : nodes) {
             cluster.reserve(node);
         }
@@ -145,16 +151,23 @@ return query(size);
         return start(builder -> builder, "a");
     }
 
-    private static List<CompletableFuture<Integer>> burst(int count, Supplier<CompletableFuture<Payload>> call) {
+    private static List<CompletableFuture<Integer>> burst(
+            int count, Supplier<CompletableFuture<Payload>> call) {
         return Stream.generate(() -> call.get().thenApply(Payload::size)).limit(count).toList();
     }
 
     /** Makes calls for a client that never takes its results. */
-    private static List<CompletableFuture<Integer>> unread(ResultAccount account, Supplier<CompletableFuture<Payload>> call) {
-        return burst(200, () -> account.watch(call.get()).thenApply(result -> {
-            account.charge(result.size());
-            return result;
-        }));
+    private static List<CompletableFuture<Integer>> unread(
+            ResultAccount account, Supplier<CompletableFuture<Payload>> call) {
+        return burst(
+                200,
+                () ->
+                        account.watch(call.get())
+                                .thenApply(
+                                        result -> {
+                                            account.charge(result.size());
+                                            return result;
+                                        }));
     }
 
     @Test
@@ -164,7 +177,7 @@ return query(size);
         for (boolean concurrent : List.of(false, true)) {
             prepares = concurrent;
             try (ResultAccount slow = new ResultAccount(cluster.hosts.get("a").memory())) {
-                assertThat(unread(slow, () -> group.read(LARGE)))
+                assertThat(unread(slow, () -> slow.read(() -> group.read(LARGE))))
                         .filteredOn(call -> failure(call) instanceof Overloaded)
                         .hasSizeBetween(150, 199);
                 assertThat(group.read(LARGE).join().size()).isEqualTo(LARGE.asLong());
@@ -202,9 +215,14 @@ return query(size);
         RaftGroup group = start(builder -> builder.callbacks(executor), "a");
         executor.execute(unblocked::join);
         var reads = burst(200, () -> group.read(LARGE, ReadLevel.LOCAL));
-        until(() -> used(cluster.hosts.get("a"), MemoryUse.RESULTS) > BUDGET / 4 && used(cluster.hosts.get("a"), MemoryUse.REQUESTS) == 0);
+        until(
+                () ->
+                        used(cluster.hosts.get("a"), MemoryUse.RESULTS) > BUDGET / 4
+                                && used(cluster.hosts.get("a"), MemoryUse.REQUESTS) == 0);
         unblocked.complete(null);
-        assertThat(reads).filteredOn(call -> failure(call) instanceof Overloaded).hasSizeBetween(100, 199);
+        assertThat(reads)
+                .filteredOn(call -> failure(call) instanceof Overloaded)
+                .hasSizeBetween(100, 199);
     }
 
     @Test
@@ -225,8 +243,8 @@ return query(size);
         NodeId leader = start(builder -> builder, "a", "b").awaitLeader().join();
         RaftGroup follower = cluster.local(leader.value().equals("a") ? "b" : "a");
         burst(20, () -> follower.propose(LARGE)).forEach(TestCluster::failure);
-        until(() -> follower.status().appliedIndex() >= 20);
-        assertThat(burst(400, () -> follower.propose(LARGE))).allMatch(call -> failure(call) == null);
+        assertThat(burst(400, () -> follower.propose(LARGE)))
+                .allMatch(call -> failure(call) == null);
     }
 
     @Test
@@ -237,7 +255,12 @@ return query(size);
         for (int i = 0; i < 20; i++) {
             Socket socket = connect(address);
             for (int id = 1; id <= 50; id++) {
-                socket.getOutputStream().write(frame(id, new Request.Read("g", ReadLevel.LOCAL, Payload.of(1 << 20))));
+                socket.getOutputStream()
+                        .write(
+                                frame(
+                                        id,
+                                        new Request.Read(
+                                                "g", ReadLevel.LOCAL, Payload.of(1 << 20))));
             }
         }
         until(() -> cluster.hosts.get("a").memory().freeBytes(MemoryUse.RESULTS) <= 0);
@@ -284,6 +307,10 @@ return query(size);
         request.writeTo(body);
         CRC32C crc = new CRC32C();
         crc.update(body.nioBuffer());
-        return ByteBufUtil.getBytes(Unpooled.buffer().writeInt(body.readableBytes()).writeInt((int) crc.getValue()).writeBytes(body));
+        return ByteBufUtil.getBytes(
+                Unpooled.buffer()
+                        .writeInt(body.readableBytes())
+                        .writeInt((int) crc.getValue())
+                        .writeBytes(body));
     }
 }

@@ -1,15 +1,20 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.model.Overloaded;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.function.Supplier;
 
 /**
  * The results that a host holds for one receiver, such as a client's connection. A result's size is
  * known only once it is built, so it is charged unconditionally, and the host builds no further
  * ones for a receiver that is over its share of {@link MemoryUse#RESULTS}. Thread-safe.
  *
- * <p>A server in front of a host opens an account per connection, and passes the future of each
- * read or proposal to {@link #watch}. It charges the result in a synchronous stage of that future,
- * before it hands the result to another thread, and releases it once the socket has taken it.
+ * <p>A server in front of a host opens an account per connection, starts reads with {@link #read},
+ * and passes the futures of proposals to {@link #watch}. It charges a result in a synchronous stage
+ * of its future, before it hands it to another thread, and releases it once the socket has taken
+ * it.
  */
 public final class ResultAccount implements AutoCloseable {
     /** Results up to this size need no charge, because the limits on requests bound their total. */
@@ -51,6 +56,23 @@ public final class ResultAccount implements AutoCloseable {
             watchable.resultGoesTo(this);
         }
         return call;
+    }
+
+    /**
+     * Starts and {@linkplain #watch watches} a read, or fails it with {@link Overloaded}. The
+     * account is checked first, because a fast query can run before its future is returned.
+     */
+    public <T> CompletableFuture<T> read(Supplier<CompletableFuture<T>> start) {
+        return hasRoom(bytes()) ? watch(start.get()) : CompletableFuture.failedFuture(refusal());
+    }
+
+    /** Returns the failure of a request whose receiver has no room. */
+    public static Overloaded refusal() {
+        return new Overloaded(
+                "earlier results still wait for their client, peer or callback executor, and have"
+                        + " used its share of the memory budget; nothing was done. Send fewer"
+                        + " requests at once, or raise memoryBytes",
+                Duration.ofMillis(10));
     }
 
     /** Charges a result that has been built. */

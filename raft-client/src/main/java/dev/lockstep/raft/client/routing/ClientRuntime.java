@@ -1,6 +1,5 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
@@ -12,6 +11,7 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.ResultAccount;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.HashMap;
@@ -134,7 +134,10 @@ public final class ClientRuntime {
                                     });
                         });
         call.future = future;
-        NotDone refusal = !direct && !call.awaitsEvents() && undeliveredBytes.get() > HEAP_SHARE_BYTES ? slowCallbacks() : submit(call);
+        NotDone refusal =
+                !direct && !call.awaitsEvents() && undeliveredBytes.get() > HEAP_SHARE_BYTES
+                        ? slowCallbacks()
+                        : submit(call);
         if (refusal != null) {
             observer.accept(new Response.Failure(refusal));
             future.completeExceptionally(refusal);
@@ -164,7 +167,9 @@ public final class ClientRuntime {
 
     /** Turns a large result that can be requested again into a retry while callbacks lag. */
     Response keptOrRetried(Call call, Response response) {
-        return undeliveredBytes.get() > HEAP_SHARE_BYTES && !call.isProposal() && chargedBytes(response) > 0
+        return undeliveredBytes.get() > HEAP_SHARE_BYTES
+                        && !call.isProposal()
+                        && chargedBytes(response) > 0
                 ? new Response.Failure(slowCallbacks())
                 : response;
     }
@@ -214,7 +219,9 @@ public final class ClientRuntime {
         }
         if (!call.awaitsEvents() && pendingBytes.get() >= MAX_PENDING_BYTES) {
             return new Overloaded(
-                    "this client has " + (MAX_PENDING_BYTES >> 20) + " MiB of pending requests; nothing was done. Wait for some to complete",
+                    "this client has "
+                            + (MAX_PENDING_BYTES >> 20)
+                            + " MiB of pending requests; nothing was done. Wait for some to complete",
                     Duration.ofMillis(100));
         }
         pendingBytes.addAndGet(Call.weightBytes(call.request));

@@ -46,7 +46,8 @@ public abstract class FrameHandler extends ByteToMessageDecoder {
     /** Frees the part of the read buffer that holds no unread bytes. */
     protected final void trimReadBuffer() {
         ByteBuf buffer = internalBuffer();
-        if (buffer.refCnt() == 1 && buffer.capacity() > 2 * buffer.readableBytes() + MIN_BATCH_BYTES) {
+        if (buffer.refCnt() == 1
+                && buffer.capacity() > 2 * buffer.readableBytes() + MIN_BATCH_BYTES) {
             buffer.discardReadBytes().capacity(buffer.readableBytes());
         }
     }

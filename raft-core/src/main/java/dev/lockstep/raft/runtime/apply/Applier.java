@@ -14,6 +14,7 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.runtime.subscription.EventCollector;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
@@ -39,6 +40,9 @@ import org.slf4j.Logger;
 public final class Applier {
     private static final Logger LOG = Loggers.of(Applier.class);
 
+    /** A durable state machine commits early once this much of results waits for it. */
+    private static final long MAX_UNCOMMITTED_RESULT_BYTES = 1 << 20;
+
     private final GroupId group;
     private final GroupLogger log;
     private final StateMachine machine;
@@ -47,6 +51,7 @@ public final class Applier {
     private final @Nullable DurableMachineState durable;
 
     private final Executor applyQueue;
+    private final ResultPacer pacer;
     private final ApplyLoad load;
     private final EventFeed events;
     private final EventCollector collector = new EventCollector();
@@ -82,6 +87,8 @@ public final class Applier {
     /** Completions of the current batch, held until the durable state machine commits it. */
     private final List<Runnable> uncommitted = new ArrayList<>();
 
+    private long uncommittedResultBytes;
+
     /**
      * Creates an applier. All callbacks run on the apply thread.
      *
@@ -97,6 +104,7 @@ public final class Applier {
             @Nullable DurableMachineState durable,
             Executor applyQueue,
             QueryLoops.Share queryThreads,
+            ResultPacer pacer,
             ApplyLoad load,
             EventFeed events,
             LongConsumer applied,
@@ -110,6 +118,7 @@ public final class Applier {
         this.durable = durable;
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
         this.applyQueue = applyQueue;
+        this.pacer = pacer;
         this.load = load;
         this.events = events;
         events.skipTo(appliedIndex);
@@ -148,7 +157,7 @@ public final class Applier {
      */
     public void apply(List<Entry> entries, @Nullable Proposal[] waiting) {
         if (metrics == RaftMetrics.NONE) {
-            applyQueue.execute(() -> applyNow(entries, waiting));
+            applyQueue.execute(() -> applyNow(entries, waiting, 0));
         } else {
             long submittedNanos = clock.nanoTime();
             applyQueue.execute(() -> applyMeasured(entries, waiting, submittedNanos));
@@ -158,6 +167,7 @@ public final class Applier {
     /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */
     public void close() {
         closed = true;
+        pacer.close();
         if (sessionMemory != null) {
             sessionMemory.close();
         }
@@ -167,6 +177,7 @@ public final class Applier {
     public void abort() {
         closed = true;
         stopped = true;
+        pacer.close();
     }
 
     /**
@@ -279,12 +290,12 @@ public final class Applier {
         log.error(LOG, "{}: internal error while applying entries", group, cause);
     }
 
-    private void applyNow(List<Entry> entries, @Nullable Proposal[] waiting) {
+    private void applyNow(List<Entry> entries, @Nullable Proposal[] waiting, int from) {
         if (closed) {
             return;
         }
         try {
-            applyAll(entries, waiting);
+            applyAll(entries, waiting, from);
         } catch (Throwable e) {
             stopFor(e);
         }
@@ -293,26 +304,41 @@ public final class Applier {
         }
     }
 
-    private void applyAll(List<Entry> entries, @Nullable Proposal[] waiting) {
-        long first = entries.get(0).index();
+    private void applyAll(List<Entry> entries, @Nullable Proposal[] waiting, int from) {
+        long first = entries.get(from).index();
         if (nextIndex != 0 && first != nextIndex) {
             throw new IllegalStateException(
                     "received entry " + first + ", but expected entry " + nextIndex);
         }
         nextIndex = entries.get(entries.size() - 1).index() + 1;
         long startNanos = clock.nanoTime();
-        for (int i = 0; i < entries.size() && !stopped; i++) {
-            applyEntry(entries.get(i), waiting[i]);
+        for (int i = from; i < entries.size() && !stopped; i++) {
+            Proposal proposal = waiting[i];
+            boolean pauses =
+                    load.resultSize().bytes() > 0
+                            && proposal != null
+                            && pacer.shouldPause(proposal.completion.receiver());
+            if (durable != null
+                    && i > from
+                    && (pauses || uncommittedResultBytes >= MAX_UNCOMMITTED_RESULT_BYTES)) {
+                startNanos = commitMeasured(durable, entries.get(i - 1).position(), startNanos);
+            }
+            if (stopped) {
+                return;
+            }
+            if (pauses) {
+                int next = i;
+                nextIndex = entries.get(next).index();
+                pacer.pause(() -> applyNow(entries, waiting, next));
+                return;
+            }
+            applyEntry(entries.get(i), proposal);
             startNanos = recordCost(startNanos);
             load.reached(entries.get(i).index());
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
         }
         if (durable != null && !stopped) {
-            load.longStepStarted(startNanos);
-            commit(durable, entries.get(entries.size() - 1).position());
-            long endNanos = clock.nanoTime();
-            load.committed(endNanos - startNanos);
-            load.progressed(endNanos);
+            commitMeasured(durable, entries.get(entries.size() - 1).position(), startNanos);
         }
         if (!stopped) {
             publishSessions();
@@ -326,6 +352,16 @@ public final class Applier {
         if (sessionMemory != null) {
             sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
         }
+    }
+
+    /** Commits, and returns when that ended. */
+    private long commitMeasured(DurableMachineState durable, LogPosition last, long startNanos) {
+        load.longStepStarted(startNanos);
+        commit(durable, last);
+        long endNanos = clock.nanoTime();
+        load.committed(endNanos - startNanos);
+        load.progressed(endNanos);
+        return endNanos;
     }
 
     /** Records the time of an entry, including its callbacks, and returns when it ended. */
@@ -343,7 +379,7 @@ public final class Applier {
     private void applyMeasured(
             List<Entry> entries, @Nullable Proposal[] waiting, long submittedNanos) {
         long begunNanos = clock.nanoTime();
-        applyNow(entries, waiting);
+        applyNow(entries, waiting, 0);
         metrics.applied(
                 group, begunNanos - submittedNanos, clock.nanoTime() - begunNanos, entries.size());
     }
@@ -388,6 +424,7 @@ public final class Applier {
         collector.flushTo(events);
         uncommitted.forEach(Runnable::run);
         uncommitted.clear();
+        uncommittedResultBytes = 0;
     }
 
     private void applyEntry(Entry entry, @Nullable Proposal proposal) {
@@ -414,13 +451,27 @@ public final class Applier {
         if (durable == null) {
             collector.flushTo(events);
         }
-        if (proposal != null && result != null) {
-            Payload answer = result;
-            if (durable == null) {
-                proposal.applied(entry.index(), answer);
-            } else {
-                uncommitted.add(() -> proposal.applied(entry.index(), answer));
+        if (result != null) {
+            load.resultSize().record(result.size());
+            if (proposal != null) {
+                deliver(proposal, entry.index(), result);
             }
+        }
+    }
+
+    private void deliver(Proposal proposal, long index, Payload result) {
+        if (pacer.mustDrop(proposal.completion.receiver(), result.size())) {
+            OutcomeUnknown cause = ResultReceiver.dropped(index, result.size());
+            if (durable == null) {
+                proposal.completion.unknown(cause);
+            } else {
+                uncommitted.add(() -> proposal.completion.unknown(cause));
+            }
+        } else if (durable == null) {
+            proposal.applied(index, result);
+        } else {
+            uncommitted.add(() -> proposal.applied(index, result));
+            uncommittedResultBytes += result.size();
         }
     }
 

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.runtime.apply;
 
-import java.util.function.Consumer;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,7 +6,6 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.PendingRead;
-import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
 import dev.lockstep.raft.spi.ResultAccount;
@@ -148,7 +147,7 @@ final class ConcurrentQueries {
     private @Nullable Payload evaluate(PendingRead read, PreparedQuery<Payload> query) {
         long expectedBytes = resultSize.bytes();
         if (!read.receiver().hasRoom(expectedBytes)) {
-            read.fail(ResultReceiver.noRoom());
+            read.fail(ResultAccount.refusal());
             return null;
         }
         // Many threads may be building results at once.

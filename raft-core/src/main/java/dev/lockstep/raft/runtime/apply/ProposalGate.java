@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
@@ -14,6 +13,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BiFunction;
@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * rejected when its deadline is near, in case that estimate was missing or wrong. A forwarded
  * proposal carries no deadline and gets this host's timeout.
  *
- * <p>Large results narrow the window, on a follower too. A command is rejected while earlier results
- * pile up for its receiver.
+ * <p>Large results narrow the window, on a follower too. A command is rejected while earlier
+ * results pile up for its receiver.
  *
  * <p>A command that would break its sender's order is returned; see {@link AppendedStreams}.
  * Confined to the core loop.
@@ -192,10 +192,12 @@ public final class ProposalGate {
 
     private void offerFirstLocal(long nowNanos) {
         Proposal next = local.firstWaiting();
-        if (next.isFinished() || memory.hasRoomForResult(next.completion, resultBytes(), next.kind, next.payload())) {
+        if (next.isFinished()
+                || memory.hasRoomForResult(
+                        next.completion, resultBytes(), next.kind, next.payload())) {
             local.offerFirst(propose);
         } else {
-            local.rejectFirst(ResultReceiver.noRoom(), nowNanos);
+            local.rejectFirst(ResultAccount.refusal(), nowNanos);
         }
     }
 
@@ -259,7 +261,9 @@ public final class ProposalGate {
         long waitNanos =
                 window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
-        return (kind == EntryKind.SESSION || (window.isOpen(unapplied) && memory.mayAwaitResult(unapplied, resultBytes())))
+        return (kind == EntryKind.SESSION
+                        || (window.isOpen(unapplied)
+                                && memory.mayAwaitResult(unapplied, resultBytes())))
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);
     }
 
@@ -344,14 +348,20 @@ public final class ProposalGate {
             replies.apply(from, message.id()).notDone(Proposals.overtaken());
         } else if (leads() && !memory.mayAppend(message.kind(), message.payload())) {
             refuse(from, message, retryIds, local.outOfLogMemory());
-        } else if (resultBytes() > 0 && !memory.hasRoomForResult(replies.apply(from, message.id()), resultBytes(), message.kind(), message.payload())) {
-            refuse(from, message, retryIds, ResultReceiver.noRoom());
+        } else if (resultBytes() > 0
+                && !memory.hasRoomForResult(
+                        replies.apply(from, message.id()),
+                        resultBytes(),
+                        message.kind(),
+                        message.payload())) {
+            refuse(from, message, retryIds, ResultAccount.refusal());
         } else {
             stepInStream(new Event.Received(from, message), message.stream(), message.position());
         }
     }
 
-    private void refuse(ReplicaId from, ForwardProposal message, List<Long> retryIds, Overloaded cause) {
+    private void refuse(
+            ReplicaId from, ForwardProposal message, List<Long> retryIds, Overloaded cause) {
         replies.apply(from, message.id()).notDone(cause);
         retryIds.forEach(id -> replies.apply(from, id).notDone(cause));
     }

@@ -1,15 +1,15 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.runtime.request.ResultReceiver;
-import dev.lockstep.raft.runtime.request.Completion;
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.runtime.request.Completion;
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.ResultAccount;
 
 /**
  * Decides whether a leader has the memory to hold or append a proposal. Confined to the core loop.
@@ -49,9 +49,13 @@ public final class ProposalMemory {
     }
 
     /** Returns whether the receiver of a proposal's result can take one of the expected size. */
-    boolean hasRoomForResult(Completion completion, long resultBytes, EntryKind kind, Payload payload) {
-        ResultReceiver receiver = resultBytes > ResultAccount.SMALL_BYTES ? completion.receiver() : null;
-        return receiver == null || receiver.hasRoom(resultBytes) || validator.isEssential(kind, payload);
+    boolean hasRoomForResult(
+            Completion completion, long resultBytes, EntryKind kind, Payload payload) {
+        ResultReceiver receiver =
+                resultBytes > ResultAccount.SMALL_BYTES ? completion.receiver() : null;
+        return receiver == null
+                || receiver.hasRoom(resultBytes)
+                || validator.isEssential(kind, payload);
     }
 
     /** Returns the account of the forwarded proposals that are held. */

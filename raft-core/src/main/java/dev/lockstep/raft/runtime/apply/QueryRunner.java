@@ -6,9 +6,9 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
-import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.PreparedQuery;
+import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.concurrent.Executor;
@@ -85,7 +85,7 @@ public final class QueryRunner {
         }
         Payload question = read.query;
         if (question != null && !read.receiver().hasRoom(resultSize.bytes())) {
-            read.fail(ResultReceiver.noRoom());
+            read.fail(ResultAccount.refusal());
             return;
         }
         try {

@@ -44,7 +44,9 @@ public final class ResultPacer {
         }
         long now = clock.nanoTime();
         allowanceNanos =
-                Math.min(MAX_ALLOWANCE_NANOS, allowanceNanos + (now - updatedNanos) / REFILL_DIVISOR);
+                Math.min(
+                        MAX_ALLOWANCE_NANOS,
+                        allowanceNanos + (now - updatedNanos) / REFILL_DIVISOR);
         updatedNanos = now;
         return allowanceNanos >= POLL_NANOS;
     }

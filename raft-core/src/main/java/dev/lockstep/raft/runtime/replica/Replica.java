@@ -21,6 +21,7 @@ import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.apply.DurableMachineState;
 import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.apply.ProposalMemory;
+import dev.lockstep.raft.runtime.apply.ResultPacer;
 import dev.lockstep.raft.runtime.apply.SessionExpiry;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
@@ -161,7 +162,14 @@ public final class Replica implements SnapshotOwner {
                         () -> host.replicas().connections());
         this.replyGrace = new ReplyGrace(options.electionTimeout().toNanos());
         this.copies = new CopyCountRequests();
-        this.replies = new ReplySender(host, turn, options, core::term, messages::sendSoon);
+        this.replies =
+                new ReplySender(
+                        host,
+                        handle.callbacks().results(),
+                        turn,
+                        options,
+                        core::term,
+                        messages::sendSoon);
         this.proposals =
                 new Proposals(
                         options.heartbeatInterval().dividedBy(2),
@@ -199,6 +207,10 @@ public final class Replica implements SnapshotOwner {
                         durable,
                         handle.applyQueue(),
                         handle.applyQueue().queryThreads(),
+                        new ResultPacer(
+                                handle.applyQueue(),
+                                (task, nanos) -> host.after(nanos, task),
+                                host.clock()),
                         handle.applyQueue().load(),
                         handle.events(),
                         applyTracker::reached,
@@ -567,7 +579,7 @@ public final class Replica implements SnapshotOwner {
         }
         if (gate.isHolding()) {
             deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
-        } else if (isLed && proposals.isWaiting()) {
+        } else if (isLed && proposals.isWaiting() && !gate.awaitsResults()) {
             long offerNanos = Math.max(effects.retryNanos(), proposals.holdUntilNanos());
             deadline = Math.min(deadline, Math.max(offerNanos, now + 1));
         }

@@ -1,17 +1,17 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.runtime.loop.HostResults;
-import dev.lockstep.raft.spi.MemoryUse;
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.loop.HostResults;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyCompletion.Reply;
 import dev.lockstep.raft.spi.EventLoop;
+import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -151,7 +151,10 @@ final class ReplySender {
     private void scheduleResend() {
         Duration pause = options.electionTimeout();
         if (hasPending()) {
-            pause = hasLargeResult() ? LARGE_RESULT_PAUSE : options.heartbeatInterval().dividedBy(2);
+            pause =
+                    hasLargeResult()
+                            ? LARGE_RESULT_PAUSE
+                            : options.heartbeatInterval().dividedBy(2);
         }
         EventLoop.Cancellation unused =
                 turn.at(host.clock().nanoTime() + pause.toNanos(), this::resend);
@@ -159,7 +162,10 @@ final class ReplySender {
 
     private boolean hasLargeResult() {
         return unsent.values().stream()
-                .anyMatch(queue -> queue.getFirst().reply().result().size() > ResultAccount.SMALL_BYTES);
+                .anyMatch(
+                        queue ->
+                                queue.getFirst().reply().result().size()
+                                        > ResultAccount.SMALL_BYTES);
     }
 
     private void resend() {
@@ -191,7 +197,10 @@ final class ReplySender {
     /** Drops the queued replies. Later replies are sent without retries. */
     void close() {
         closed = true;
-        unsent.forEach((to, queue) -> results.of(to.node()).release(queue.stream().mapToLong(Unsent::bytes).sum()));
+        unsent.forEach(
+                (to, queue) ->
+                        results.of(to.node())
+                                .release(queue.stream().mapToLong(Unsent::bytes).sum()));
         unsent.clear();
     }
 }

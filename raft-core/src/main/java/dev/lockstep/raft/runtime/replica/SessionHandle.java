@@ -15,6 +15,7 @@ import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DerivedCall;
 import dev.lockstep.raft.runtime.request.PendingCall;
+import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.ResultRelease;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -167,6 +168,11 @@ public final class SessionHandle {
         @Override
         public boolean isAbandoned() {
             return next.isAbandoned();
+        }
+
+        @Override
+        public @Nullable ResultReceiver receiver() {
+            return next.receiver();
         }
 
         @Override

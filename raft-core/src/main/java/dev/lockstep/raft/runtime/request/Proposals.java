@@ -1,6 +1,5 @@
 package dev.lockstep.raft.runtime.request;
 
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
@@ -15,6 +14,7 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -527,7 +527,8 @@ public final class Proposals {
             return;
         }
         int bytes = reply.result().size();
-        ResultReceiver receiver = bytes > ResultAccount.SMALL_BYTES ? proposal.completion.receiver() : null;
+        ResultReceiver receiver =
+                bytes > ResultAccount.SMALL_BYTES ? proposal.completion.receiver() : null;
         if (receiver != null && receiver.isOverdrawn()) {
             finish(proposal, ResultReceiver.dropped(reply.index(), bytes));
             return;

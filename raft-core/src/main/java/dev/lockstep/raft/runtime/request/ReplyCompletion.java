@@ -1,12 +1,12 @@
 package dev.lockstep.raft.runtime.request;
 
-import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.function.Consumer;
 
 /** Sends a request's outcome to the replica that forwarded it. */

@@ -1,9 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.OutcomeUnknown;
-import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.spi.ResultAccount;
-import java.time.Duration;
 
 /** The caller or peer that waits for a result, as the memory budget sees it. Thread-safe. */
 public interface ResultReceiver {
@@ -18,15 +16,6 @@ public interface ResultReceiver {
     /** See {@link ResultAccount#isOverdrawn}. */
     default boolean isOverdrawn() {
         return account().isOverdrawn();
-    }
-
-    /** Returns the failure of a request whose receiver has no room. */
-    static Overloaded noRoom() {
-        return new Overloaded(
-                "earlier results still wait for their client, peer or callback executor, and have"
-                        + " used its share of the memory budget; nothing was done. Send fewer"
-                        + " requests at once, or raise memoryBytes",
-                Duration.ofMillis(10));
     }
 
     /** Returns the failure of a command whose result cannot be kept. */

@@ -72,6 +72,14 @@ class ApplierTest {
                 null,
                 loop::execute,
                 new QueryLoops(name -> loop, 1).share(),
+                new ResultPacer(
+                        new ApplyQueue(
+                                GROUP,
+                                new ApplyScheduler(loop),
+                                new QueryLoops(name -> loop, 1).share(),
+                                Clock.SYSTEM),
+                        (task, nanos) -> {},
+                        Clock.SYSTEM),
                 new ApplyLoad(),
                 new EventFeed(new DetachedGroup(Runnable::run), (task, nanos) -> {}),
                 applied::add,

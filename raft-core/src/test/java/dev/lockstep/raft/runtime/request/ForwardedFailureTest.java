@@ -1,10 +1,10 @@
 package dev.lockstep.raft.runtime.request;
 
-import dev.lockstep.raft.spi.MemoryBudget;
-import dev.lockstep.raft.spi.ResultAccount;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -22,7 +22,8 @@ class ForwardedFailureTest {
     })
     void followerCanTellAFailoverFromARefusal(NotDone.Reason onLeader, NotDone.Reason onFollower) {
         List<ReplyCompletion.Reply> sent = new ArrayList<>();
-        new ReplyCompletion(7, new ResultAccount(new MemoryBudget(1 << 20)), sent::add).notDone(new NotDone(onLeader, "why"));
+        new ReplyCompletion(7, new ResultAccount(new MemoryBudget(1 << 20)), sent::add)
+                .notDone(new NotDone(onLeader, "why"));
 
         NotDone received = ReplyCompletion.causeOf(sent.get(0).in(3));
 
