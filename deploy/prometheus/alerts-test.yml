@@ -82,6 +82,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_quota_fullest_ratio{node="n1"}', values: 0.5x20}
+      - {series: 'lockstep_quota_fullest_ratio{node="n2"}', values: 0.9x20}
+    alert_rule_test:
+      - alertname: LockstepQuotaNearlyFull
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: Replicated state on n2 uses more than 80% of a quota
+              description: Run lockstep status to find the group. Delete data, or raise the heap of all members.
+
+  - interval: 1m
+    input_series:
       - {series: 'lockstep_disk_writable{node="n1"}', values: 1x20}
       - {series: 'lockstep_disk_writable{node="n2"}', values: 1x9 0x10}
     alert_rule_test:

@@ -96,6 +96,14 @@ groups:
           summary: "{{ $labels.node }} keeps refusing proposals"
           description: Reduce the load, or find the slow stage in the latency metrics.
 
+      - alert: LockstepQuotaNearlyFull
+        expr: lockstep_quota_fullest_ratio > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Replicated state on {{ $labels.node }} uses more than 80% of a quota
+          description: Run lockstep status to find the group. Delete data, or raise the heap of all members.
+
       - alert: LockstepSnapshotFailed
         expr: increase(lockstep_snapshots_total{event="failed"}[15m]) > 0
         labels: {severity: warning}

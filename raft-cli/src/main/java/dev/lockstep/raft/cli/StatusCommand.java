@@ -212,7 +212,15 @@ final class StatusCommand implements Callable<Integer> {
         if (info == null) {
             return Stream.ofNullable(node.error()).toList();
         }
-        return notes(info.problems(), node.error(), info.faults());
+        return Stream.concat(notes(info.problems(), node.error(), info.faults()).stream(), quotaNotes(info.memory())).toList();
+    }
+
+    /** Describes the quotas that are at least half used. */
+    static Stream<String> quotaNotes(@Nullable MemoryInfo memory) {
+        return Stream.ofNullable(memory)
+                .flatMap(known -> known.quotas().stream())
+                .filter(quota -> quota.usedBytes() >= quota.limitBytes() / 2)
+                .map(quota -> String.format(Locale.ROOT, "group %s uses %d%% of its %s quota of %,d KiB", quota.group(), 100 * quota.usedBytes() / quota.limitBytes(), quota.name(), quota.limitBytes() >> 10));
     }
 
     /** Omits a problem that only quotes a fault, because the fault is printed with its remedy. */

@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.admin.api.QuotaInfo;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.MemoryInfo;
 import java.util.List;
@@ -18,9 +19,15 @@ class StatusCommandTest {
     }
 
     @Test
+    void quotasAreShownFromHalfFull() {
+        List<QuotaInfo> quotas = List.of(new QuotaInfo("g", "data", 3 << 20, 4 << 20), new QuotaInfo("g", "leases", 1, 4 << 20));
+        assertThat(StatusCommand.quotaNotes(new MemoryInfo(1, 0, Map.of(), quotas))).containsExactly("group g uses 75% of its data quota of 4,096 KiB");
+    }
+
+    @Test
     void memoryNamesTheLargestUse() {
         Map<String, Long> uses = Map.of("log", 1L << 20, "cache", 4L << 20);
-        assertThat(StatusCommand.memory(new MemoryInfo(32 << 20, 5 << 20, uses)))
+        assertThat(StatusCommand.memory(new MemoryInfo(32 << 20, 5 << 20, uses, List.of())))
                 .isEqualTo("5/32 MiB (cache 4)");
         assertThat(StatusCommand.memory(null)).isEqualTo("-");
     }

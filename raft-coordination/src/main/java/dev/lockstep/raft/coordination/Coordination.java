@@ -128,16 +128,7 @@ public final class Coordination implements AutoCloseable {
      * @return an empty map if this client is not a member
      */
     public Map<String, QuotaUse> quotas() {
-        Map<String, QuotaUse> uses = new LinkedHashMap<>();
-        if (quota != null) {
-            for (QuotaPool pool : QuotaPool.values()) {
-                uses.put(
-                        pool.name().toLowerCase(Locale.ROOT),
-                        new QuotaUse(
-                                quota.usedBytes(pool), pool.limitBytes(quota.effectiveBytes())));
-            }
-        }
-        return Collections.unmodifiableMap(uses);
+        return quota == null ? Map.of() : quota.uses();
     }
 
     /** Returns a lock. Objects of this client with the same name share their hold counts. */

@@ -91,7 +91,7 @@ public record HostStatus(
                 disk,
                 diskFault,
                 lastErrors,
-                new MemoryStatus(0, Map.of()));
+                new MemoryStatus(0, Map.of(), List.of()));
     }
 
     static HostStatus of(HostIdentity identity, HostInspector insight, MemoryBudget memory) {
@@ -115,7 +115,7 @@ public record HostStatus(
                 diskOf(insight),
                 insight.diskFault(),
                 insight.lastErrors(),
-                MemoryStatus.of(memory));
+                MemoryStatus.of(memory, QuotaStatus.fullest(groups)));
     }
 
     private static Disk diskOf(HostInspector insight) {

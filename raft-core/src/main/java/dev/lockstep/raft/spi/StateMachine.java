@@ -1,5 +1,7 @@
 package dev.lockstep.raft.spi;
 
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.Map;
 import dev.lockstep.raft.model.Payload;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -77,6 +79,16 @@ public interface StateMachine {
      */
     default boolean isEssential(Payload command) {
         return false;
+    }
+
+    /**
+     * Returns the limits that this machine enforces on its own state, by name, for the host's
+     * status and metrics. The default is none. A wrapper around another state machine should
+     * forward this method. <b>It runs on any thread, so it must be thread-safe and not block.</b>
+     * An exception counts as no limits.
+     */
+    default Map<String, QuotaUse> quotas() {
+        return Map.of();
     }
 
     /**

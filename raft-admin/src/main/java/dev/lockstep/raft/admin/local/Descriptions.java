@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.local;
 
+import dev.lockstep.raft.admin.api.QuotaInfo;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
@@ -147,7 +148,7 @@ public final class Descriptions {
         Map<String, Long> byUse = new LinkedHashMap<>();
         memory.bytesByUse()
                 .forEach((use, bytes) -> byUse.put(use.name().toLowerCase(Locale.ROOT), bytes));
-        return new MemoryInfo(memory.limitBytes(), memory.usedBytes(), byUse);
+        return new MemoryInfo(memory.limitBytes(), memory.usedBytes(), byUse, memory.quotas().stream().map(quota -> new QuotaInfo(quota.group(), quota.name(), quota.usedBytes(), quota.limitBytes())).toList());
     }
 
     static FaultInfo pastFault(RecentError error) {

@@ -8,7 +8,9 @@
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
  *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo}} NodeInfo
- * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>}} MemoryInfo
+ * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
+ *   quotas: QuotaInfo[]}} MemoryInfo
+ * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo
  * @typedef {{committedPerSecond: number, commitP50Millis?: number, commitP99Millis?: number}} Activity
  * @typedef {{atMillis: number, group: string, term: number, leader: string, previousLeader?: string}} Election
  * @typedef {{code: string, group?: string, message: string, remedy: string, active: boolean, atMillis: number,

@@ -19,6 +19,7 @@ export function showNodes(cluster) {
     ['Applied', node => count(node.info?.onlyGroup?.applied), 'number'],
     ['Lag (entries)', node => count(node.lagEntries), 'number'],
     ['Memory', memory, 'number'],
+    ['Fullest quota', quota, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
     ['Notes', node => note(node.error || node.info?.problems.join('; ') || node.reason)],
   ]));
@@ -54,6 +55,15 @@ function memory({ info }) {
   const { usedBytes, limitBytes, bytesByUse } = info.memory;
   const title = Object.entries(bytesByUse).map(([use, value]) => `${use}: ${bytes(value)}`).join('\n');
   return html('span', { title }, `${bytes(usedBytes)} of ${bytes(limitBytes)}`);
+}
+
+/** @param {ClusterNode} node */
+function quota({ info }) {
+  const quotas = info?.memory?.quotas ?? [];
+  if (quotas.length === 0) return UNKNOWN;
+  const title = quotas
+    .map(each => `${each.group}, ${each.name}: ${bytes(each.usedBytes)} of ${bytes(each.limitBytes)}`).join('\n');
+  return html('span', { title }, `${count(100 * quotas[0].usedBytes / quotas[0].limitBytes)}%`);
 }
 
 /** @param {ClusterNode} node */

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
@@ -49,6 +50,11 @@ public final class CoordinationMachine implements PublishingStateMachine {
 
     public Quota quota() {
         return quota;
+    }
+
+    @Override
+    public Map<String, QuotaUse> quotas() {
+        return quota.uses();
     }
 
     @Override

@@ -1,5 +1,10 @@
 package dev.lockstep.raft.coordination.state;
 
+import java.util.Collections;
+import java.util.Locale;
+import java.util.LinkedHashMap;
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.Map;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -69,6 +74,15 @@ public final class Quota {
     public long effectiveBytes() {
         long replicated = bytes;
         return replicated != 0 ? replicated : localBytes;
+    }
+
+    /** Returns the size and limit of each pool, by its name in lower case. */
+    public Map<String, QuotaUse> uses() {
+        Map<String, QuotaUse> uses = new LinkedHashMap<>();
+        for (QuotaPool pool : QuotaPool.values()) {
+            uses.put(pool.name().toLowerCase(Locale.ROOT), new QuotaUse(usedBytes(pool), pool.limitBytes(effectiveBytes())));
+        }
+        return Collections.unmodifiableMap(uses);
     }
 
     public long usedBytes(QuotaPool pool) {

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.Map;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.EntryKind;
@@ -72,5 +74,14 @@ public final class ProposalValidator {
             return numbered == null ? null : refusal(numbered.command());
         }
         return proposal.kind() == EntryKind.COMMAND ? refusal(proposal.payload()) : null;
+    }
+
+    /** Returns the quotas that the state machine checks proposals against. */
+    public Map<String, QuotaUse> quotas() {
+        try {
+            return Map.copyOf(machine.quotas());
+        } catch (RuntimeException e) {
+            return Map.of();
+        }
     }
 }

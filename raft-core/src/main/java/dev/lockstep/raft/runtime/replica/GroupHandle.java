@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.Map;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -427,6 +429,11 @@ public final class GroupHandle implements PendingCall.Group {
     /** Rejects new requests, and stops the replica once the accepted ones have completed. */
     public void close() {
         CompletableFuture<Void> unusedStopped = lifecycle.close();
+    }
+
+    /** Returns the quotas that the state machine reports. */
+    public Map<String, QuotaUse> machineQuotas() {
+        return validator.quotas();
     }
 
     /**

@@ -3,6 +3,9 @@ package dev.lockstep.raft.metrics.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.node.QuotaStatus;
+import dev.lockstep.raft.model.QuotaUse;
+import java.util.Map;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -72,6 +75,11 @@ class MicrometerMetricsTest {
         @Override
         public Payload query(Payload question) {
             return question;
+        }
+
+        @Override
+        public Map<String, QuotaUse> quotas() {
+            return Map.of("small", new QuotaUse(1, 8), "large", new QuotaUse(3, 4), "none", new QuotaUse(9, 0));
         }
 
         @Override
@@ -210,6 +218,8 @@ class MicrometerMetricsTest {
         await().until(() -> gauge(here, "lockstep.proposals.pending") == 0);
         await().until(() -> gauge(here, "lockstep.pending.bytes") == 0);
         await().until(() -> gauge(here, "lockstep.log.queue") == 0);
+        assertThat(gauge(here, "lockstep.quota.fullest.ratio")).isEqualTo(0.75);
+        assertThat(hosts.get(leader).status().memory().quotas()).containsExactly(new QuotaStatus("echo", "large", 3, 4), new QuotaStatus("echo", "small", 1, 8));
         MemoryBudget budget = hosts.get(leader).memory();
         try (MemoryBudget.Account account = budget.account(MemoryUse.EVENTS)) {
             account.charge(1 << 20);
