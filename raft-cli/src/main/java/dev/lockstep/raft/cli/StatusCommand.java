@@ -212,7 +212,10 @@ final class StatusCommand implements Callable<Integer> {
         if (info == null) {
             return Stream.ofNullable(node.error()).toList();
         }
-        return Stream.concat(notes(info.problems(), node.error(), info.faults()).stream(), quotaNotes(info.memory())).toList();
+        return Stream.concat(
+                        notes(info.problems(), node.error(), info.faults()).stream(),
+                        quotaNotes(info.memory()))
+                .toList();
     }
 
     /** Describes the quotas that are at least half used. */
@@ -220,7 +223,15 @@ final class StatusCommand implements Callable<Integer> {
         return Stream.ofNullable(memory)
                 .flatMap(known -> known.quotas().stream())
                 .filter(quota -> quota.usedBytes() >= quota.limitBytes() / 2)
-                .map(quota -> String.format(Locale.ROOT, "group %s uses %d%% of its %s quota of %,d KiB", quota.group(), 100 * quota.usedBytes() / quota.limitBytes(), quota.name(), quota.limitBytes() >> 10));
+                .map(
+                        quota ->
+                                String.format(
+                                        Locale.ROOT,
+                                        "group %s uses %d%% of its %s quota of %,d KiB",
+                                        quota.group(),
+                                        100 * quota.usedBytes() / quota.limitBytes(),
+                                        quota.name(),
+                                        quota.limitBytes() >> 10));
     }
 
     /** Omits a problem that only quotes a fault, because the fault is printed with its remedy. */

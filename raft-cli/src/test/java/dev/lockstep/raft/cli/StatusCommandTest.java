@@ -2,9 +2,9 @@ package dev.lockstep.raft.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.admin.api.QuotaInfo;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.MemoryInfo;
+import dev.lockstep.raft.admin.api.QuotaInfo;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -20,8 +20,12 @@ class StatusCommandTest {
 
     @Test
     void quotasAreShownFromHalfFull() {
-        List<QuotaInfo> quotas = List.of(new QuotaInfo("g", "data", 3 << 20, 4 << 20), new QuotaInfo("g", "leases", 1, 4 << 20));
-        assertThat(StatusCommand.quotaNotes(new MemoryInfo(1, 0, Map.of(), quotas))).containsExactly("group g uses 75% of its data quota of 4,096 KiB");
+        List<QuotaInfo> quotas =
+                List.of(
+                        new QuotaInfo("g", "data", 3 << 20, 4 << 20),
+                        new QuotaInfo("g", "leases", 1, 4 << 20));
+        assertThat(StatusCommand.quotaNotes(new MemoryInfo(1, 0, Map.of(), quotas)))
+                .containsExactly("group g uses 75% of its data quota of 4,096 KiB");
     }
 
     @Test

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.node;
 
-import java.util.List;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -12,9 +12,11 @@ import java.util.Map;
  *
  * @param limitBytes the size of the budget
  * @param bytesByUse the memory that is charged for each use
- * @param quotas the ten fullest quotas on replicated state, fullest first; that state is outside the budget
+ * @param quotas the ten fullest quotas on replicated state, fullest first; that state is outside
+ *     the budget
  */
-public record MemoryStatus(long limitBytes, Map<MemoryUse, Long> bytesByUse, List<QuotaStatus> quotas) {
+public record MemoryStatus(
+        long limitBytes, Map<MemoryUse, Long> bytesByUse, List<QuotaStatus> quotas) {
     public MemoryStatus {
         Map<MemoryUse, Long> all = new EnumMap<>(MemoryUse.class);
         for (MemoryUse use : MemoryUse.values()) {

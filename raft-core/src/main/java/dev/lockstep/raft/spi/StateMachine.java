@@ -1,10 +1,10 @@
 package dev.lockstep.raft.spi;
 
-import dev.lockstep.raft.model.QuotaUse;
-import java.util.Map;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 

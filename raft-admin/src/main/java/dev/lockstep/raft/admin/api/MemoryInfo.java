@@ -11,4 +11,5 @@ import java.util.Map;
  * @param bytesByUse the bytes of each use, such as {@code requests} or {@code cache}
  * @param quotas the ten fullest quotas on replicated state, fullest first
  */
-public record MemoryInfo(long limitBytes, long usedBytes, Map<String, Long> bytesByUse, List<QuotaInfo> quotas) {}
+public record MemoryInfo(
+        long limitBytes, long usedBytes, Map<String, Long> bytesByUse, List<QuotaInfo> quotas) {}

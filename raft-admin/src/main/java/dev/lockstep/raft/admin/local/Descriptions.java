@@ -1,12 +1,12 @@
 package dev.lockstep.raft.admin.local;
 
-import dev.lockstep.raft.admin.api.QuotaInfo;
 import dev.lockstep.raft.admin.api.FaultInfo;
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MemoryInfo;
 import dev.lockstep.raft.admin.api.PeerInfo;
+import dev.lockstep.raft.admin.api.QuotaInfo;
 import dev.lockstep.raft.admin.api.TransferInfo;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
@@ -148,7 +148,19 @@ public final class Descriptions {
         Map<String, Long> byUse = new LinkedHashMap<>();
         memory.bytesByUse()
                 .forEach((use, bytes) -> byUse.put(use.name().toLowerCase(Locale.ROOT), bytes));
-        return new MemoryInfo(memory.limitBytes(), memory.usedBytes(), byUse, memory.quotas().stream().map(quota -> new QuotaInfo(quota.group(), quota.name(), quota.usedBytes(), quota.limitBytes())).toList());
+        return new MemoryInfo(
+                memory.limitBytes(),
+                memory.usedBytes(),
+                byUse,
+                memory.quotas().stream()
+                        .map(
+                                quota ->
+                                        new QuotaInfo(
+                                                quota.group(),
+                                                quota.name(),
+                                                quota.usedBytes(),
+                                                quota.limitBytes()))
+                        .toList());
     }
 
     static FaultInfo pastFault(RecentError error) {

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.coordination.state;
 
-import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PublishingStateMachine;

@@ -1,16 +1,16 @@
 package dev.lockstep.raft.coordination.state;
 
-import java.util.Collections;
-import java.util.Locale;
-import java.util.LinkedHashMap;
-import dev.lockstep.raft.model.QuotaUse;
-import java.util.Map;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -80,7 +80,9 @@ public final class Quota {
     public Map<String, QuotaUse> uses() {
         Map<String, QuotaUse> uses = new LinkedHashMap<>();
         for (QuotaPool pool : QuotaPool.values()) {
-            uses.put(pool.name().toLowerCase(Locale.ROOT), new QuotaUse(usedBytes(pool), pool.limitBytes(effectiveBytes())));
+            uses.put(
+                    pool.name().toLowerCase(Locale.ROOT),
+                    new QuotaUse(usedBytes(pool), pool.limitBytes(effectiveBytes())));
         }
         return Collections.unmodifiableMap(uses);
     }

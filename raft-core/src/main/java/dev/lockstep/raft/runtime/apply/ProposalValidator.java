@@ -1,14 +1,14 @@
 package dev.lockstep.raft.runtime.apply;
 
-import dev.lockstep.raft.model.QuotaUse;
-import java.util.Map;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the state machine whether a command may enter the log. Thread-safe. */

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.model.QuotaUse;
-import java.util.Map;
 import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -10,6 +8,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
@@ -32,6 +31,7 @@ import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,8 +1,8 @@
 package dev.lockstep.raft.metrics.micrometer;
 
-import dev.lockstep.raft.node.QuotaStatus;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.HostStatus;
+import dev.lockstep.raft.node.QuotaStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -101,8 +101,14 @@ final class HostMeters {
                 () -> largestClockOffsetMillis(host) / 1e3);
         sums(host);
         memory(host.memory());
-        registered.gauge("lockstep.quota.fullest.ratio", "Used part of the fullest quota on replicated state",
-            () -> host.status().memory().quotas().stream().mapToDouble(QuotaStatus::ratio).max().orElse(0));
+        registered.gauge(
+                "lockstep.quota.fullest.ratio",
+                "Used part of the fullest quota on replicated state",
+                () ->
+                        host.status().memory().quotas().stream()
+                                .mapToDouble(QuotaStatus::ratio)
+                                .max()
+                                .orElse(0));
     }
 
     private void memory(MemoryBudget budget) {

@@ -3,15 +3,14 @@ package dev.lockstep.raft.metrics.micrometer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.raft.node.QuotaStatus;
-import dev.lockstep.raft.model.QuotaUse;
-import java.util.Map;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.node.QuotaStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
@@ -36,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -79,7 +79,13 @@ class MicrometerMetricsTest {
 
         @Override
         public Map<String, QuotaUse> quotas() {
-            return Map.of("small", new QuotaUse(1, 8), "large", new QuotaUse(3, 4), "none", new QuotaUse(9, 0));
+            return Map.of(
+                    "small",
+                    new QuotaUse(1, 8),
+                    "large",
+                    new QuotaUse(3, 4),
+                    "none",
+                    new QuotaUse(9, 0));
         }
 
         @Override
@@ -219,7 +225,10 @@ class MicrometerMetricsTest {
         await().until(() -> gauge(here, "lockstep.pending.bytes") == 0);
         await().until(() -> gauge(here, "lockstep.log.queue") == 0);
         assertThat(gauge(here, "lockstep.quota.fullest.ratio")).isEqualTo(0.75);
-        assertThat(hosts.get(leader).status().memory().quotas()).containsExactly(new QuotaStatus("echo", "large", 3, 4), new QuotaStatus("echo", "small", 1, 8));
+        assertThat(hosts.get(leader).status().memory().quotas())
+                .containsExactly(
+                        new QuotaStatus("echo", "large", 3, 4),
+                        new QuotaStatus("echo", "small", 1, 8));
         MemoryBudget budget = hosts.get(leader).memory();
         try (MemoryBudget.Account account = budget.account(MemoryUse.EVENTS)) {
             account.charge(1 << 20);
