@@ -10,7 +10,6 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -69,15 +68,11 @@ final class MapTable implements Structure {
                 () -> growth(map, transaction), context -> commit(map, transaction, context));
     }
 
-    /** Only the last write of a key counts, and deletes pay for puts. */
+    /** Deletes pay for puts. A branch writes each key at most once. */
     private long growth(String map, Transaction transaction) {
-        Map<String, Write> last = new HashMap<>();
+        long growth = 0;
         for (Write write :
                 succeeds(map, transaction) ? transaction.onSuccess() : transaction.onFailure()) {
-            last.put(write.key(), write);
-        }
-        long growth = 0;
-        for (Write write : last.values()) {
             if (write instanceof Write.Put put) {
                 growth += bytesOf(map, put.key(), put.value(), put.lease());
             }

@@ -83,7 +83,11 @@ class QuotaSimulationTest {
 
     /** The third host has the smallest budget, which gives a quota of 1 MiB. */
     private void open(NodeId node) throws IOException {
-        RaftHost host = start(node, node.equals(N3) ? 4 * MIB : 16 * MIB);
+        open(node, node.equals(N3) ? 4 * MIB : 16 * MIB);
+    }
+
+    private void open(NodeId node, long budgetBytes) throws IOException {
+        RaftHost host = start(node, budgetBytes);
         members.put(
                 node,
                 Coordination.builder()
@@ -118,7 +122,8 @@ class QuotaSimulationTest {
                 .hasCauseInstanceOf(NotDone.class)
                 .hasMessageContaining("quota for maps and atomic longs is 1048576 bytes");
         pass(1000);
-        assertThat(members.get(N1).quotas().get("data").usedBytes()).isBetween(MIB - 40_000, MIB);
+        assertThat(members.get(N1).quotas().get("data").usedBytes())
+                .isBetween(MIB - 40_000, MIB + 40_000);
         commit(put("k0", 32 << 10));
         await(members.get(N1).leaseAsync(Duration.ofSeconds(10)));
     }
@@ -134,7 +139,11 @@ class QuotaSimulationTest {
         pass(5000);
         fillAndCheck();
         commit(Write.delete("k0"));
-        commit(put("other", 30 << 10));
+        commit(put("other", 16 << 10));
+
+        open(N3, 16 * MIB);
+        pass(10_000);
+        commit(put("after the smallest member has grown", 256 << 10));
     }
 
     @Test

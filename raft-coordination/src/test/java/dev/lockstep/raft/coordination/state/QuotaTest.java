@@ -60,7 +60,7 @@ class QuotaTest {
         apply(Quota.set(10_000));
         assertRefused(commit(put("c", 0)));
         assertRefused(commit(put("a", 50_001)));
-        assertRefused(commit(Write.delete("a"), Write.delete("a"), put("c", 60_000)));
+        assertRefused(commit(Write.delete("a"), put("c", 60_000)));
         assertRefused(CounterTable.add("new", 1));
         assertRefused(CounterTable.compareAndSet("new", 0, 1));
 
@@ -130,7 +130,7 @@ class QuotaTest {
         for (int step = 0; step < 2000; step++) {
             nowMillis += random.nextInt(100);
             String name = "n".repeat(1 + random.nextInt(4));
-            long sequence = step / 20 + random.nextInt(8);
+            int sequence = step / 20 + random.nextInt(8);
             apply(
                     switch (random.nextInt(7)) {
                         case 0 -> commit(put(name, random.nextInt(99)).withLease(lease));

@@ -14,7 +14,12 @@ public final class SessionQuota {
     private static final long CHECK_NANOS = 10_000_000;
     private static final long CHECK_BYTES = 64 * 1024;
 
-    /** The pause before a proposal is repeated or a quota is raised. */
+    /** Covers a restart, during which the other groups have not loaded their sessions yet. */
+    private static final long RAISE_DELAY_NANOS = 10_000_000_000L;
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    /** The pause before a proposal is repeated. */
     private static final long PAUSE_NANOS = 1_000_000_000;
 
     private final Replica replica;
@@ -22,6 +27,7 @@ public final class SessionQuota {
     private long nextCheckNanos = Long.MIN_VALUE;
     private long checkedBytes;
     private long pausedUntilNanos = Long.MIN_VALUE;
+    private long raiseAtNanos = NEVER;
     private long proposedBytes;
 
     private SessionQuota(Replica replica, SessionMemory memory) {
@@ -47,7 +53,10 @@ public final class SessionQuota {
         checkedBytes = usedBytes;
         long current = share.use().quotaBytes();
         long wanted = share.wantedQuotaBytes(replica.view.configuration());
+        boolean raises = current != 0 && wanted > current;
+        raiseAtNanos = raises ? Math.min(raiseAtNanos, nowNanos + RAISE_DELAY_NANOS) : NEVER;
         if (wanted == 0
+                || (raises && nowNanos < raiseAtNanos)
                 || wanted == current
                 || (nowNanos < pausedUntilNanos && wanted >= proposedBytes)) {
             return;

@@ -190,7 +190,9 @@ class SessionQuotaSimulationTest {
         assertThat(count(group)).isEqualTo(60);
 
         open(N3, 1);
-        pass(40_000);
+        pass(10_000);
+        await(group.propose(Payload.of(1)));
+        pass(1000);
         assertThat(groups.get(N3).get(0).status().fault()).isNull();
         assertThat(groups.get(N3).get(0).sessionQuota()).isEqualTo(group.sessionQuota());
         assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB);
