@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.segment;
 
+import dev.lockstep.raft.storage.io.Buffers;
 import dev.lockstep.raft.storage.format.Blocks;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,7 +12,7 @@ import java.util.concurrent.Executor;
  * since they may have held data.
  */
 public final class SegmentReader {
-    public static final int CHUNK_BLOCKS = (4 << 20) / Blocks.BYTES;
+    public static final int CHUNK_BLOCKS = Buffers.BULK_BYTES / Blocks.BYTES;
 
     private final ReadAhead ahead;
     private Segment segment;

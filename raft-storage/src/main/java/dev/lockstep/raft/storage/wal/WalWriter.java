@@ -1,5 +1,6 @@
 package dev.lockstep.raft.storage.wal;
 
+import dev.lockstep.raft.storage.io.Buffers;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.spi.LogStore;
@@ -32,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * that sync; its records become durable with the following flush.
  */
 final class WalWriter {
-    private static final int MAX_BATCH_BLOCKS = (4 << 20) / Blocks.BYTES;
+    private static final int MAX_BATCH_BLOCKS = Buffers.BULK_BYTES / Blocks.BYTES;
 
     /**
      * A checkpoint up to this size, about 40,000 groups, is one batch and so atomic in a crash.

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.testkit.net;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
@@ -249,11 +250,11 @@ public final class SimulatedNetwork {
         }
     }
 
-    ThrottledConnection throttle(Wire wire) {
+    ThrottledConnection throttle(Wire wire, MemoryBudget budget) {
         Wire back = wire(wire.link.back());
         return new ThrottledConnection(
                 time,
-                wire,
+                wire, budget,
                 () -> 2 * faults.latencyNanos(random) + wire.slownessNanos + back.slownessNanos);
     }
 
@@ -297,9 +298,11 @@ public final class SimulatedNetwork {
         if (frames == null) {
             frames = new WireFrames();
         }
-        throttled.send(
+        long bytes = frames.size(envelope);
+throttled.send(
                 Lane.of(message),
-                frames.size(envelope) + (payloadScale - 1) * PayloadBytes.of(message),
+                bytes + (payloadScale - 1) * PayloadBytes.of(message),
+bytes,
                 () -> transmitted(from, target, wire, envelope));
     }
 

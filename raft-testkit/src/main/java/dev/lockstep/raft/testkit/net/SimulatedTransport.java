@@ -1,5 +1,9 @@
 package dev.lockstep.raft.testkit.net;
 
+import java.util.Objects;
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
+import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
@@ -43,6 +47,7 @@ public final class SimulatedTransport implements Transport {
     private final List<Envelope> inbox = new ArrayList<>();
     private @Nullable HostIdentity identity;
     private @Nullable Receiver receiver;
+private @Nullable MemoryBudget budget;
 
     SimulatedTransport(
             SimulatedNetwork network, NodeId node, SimulatedProcess process, boolean lendsLoop) {
@@ -58,6 +63,7 @@ public final class SimulatedTransport implements Transport {
     public void start(HostIdentity self, Peers peers, Receiver to) {
         identity = self;
         receiver = to;
+budget = to.memory();
         to.linkDelays(this::delay);
         network.started(this);
     }
@@ -72,7 +78,13 @@ public final class SimulatedTransport implements Transport {
         if (!announced.contains(to) || !network.hasCapacity(this, wire(to), envelope.message())) {
             return false;
         }
-        outbox.add(new Queued(wire(to), envelope));
+        ThrottledConnection connection = throttled.get(to);
+Lane lane = Lane.of(envelope.message());
+LaneMemory memory = connection == null || lane == Lane.CONTROL ? null : connection.memory(lane);
+if (memory != null) { // until the flush, so that one batch cannot overfill the lane
+memory.charge(PayloadBytes.of(envelope.message()));
+}
+outbox.add(new Queued(wire(to), envelope, memory));
         return true;
     }
 
@@ -83,7 +95,12 @@ public final class SimulatedTransport implements Transport {
                 network.carry(this, outbox.get(i).wire, outbox.get(i).envelope);
             }
         }
-        outbox.clear();
+        for (Queued queued : outbox) {
+if (queued.memory != null) {
+queued.memory.release(PayloadBytes.of(queued.envelope.message()));
+}
+}
+outbox.clear();
     }
 
     @Override
@@ -101,7 +118,7 @@ public final class SimulatedTransport implements Transport {
     @Nullable ThrottledConnection throttled(Wire wire) {
         NodeId peer = wire.link.to();
         return wire.bytesPerSecond > 0 && connected.containsKey(peer)
-                ? throttled.computeIfAbsent(peer, key -> network.throttle(wire))
+                ? throttled.computeIfAbsent(peer, key -> network.throttle(wire, Objects.requireNonNull(budget)))
                 : throttled.get(peer);
     }
 
@@ -209,5 +226,5 @@ public final class SimulatedTransport implements Transport {
                 });
     }
 
-    private record Queued(Wire wire, Envelope envelope) {}
+    private record Queued(Wire wire, Envelope envelope, @Nullable LaneMemory memory) {}
 }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.testkit.net;
 
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import dev.lockstep.raft.transport.netty.NettyOptions;
@@ -27,6 +29,7 @@ final class ThrottledConnection {
         final Lane lane;
         final Runnable onTransmitted;
         long remainingBytes;
+long chargedBytes;
 
         Data(Lane lane, long bytes, Runnable onTransmitted) {
             this.lane = lane;
@@ -43,13 +46,17 @@ final class ThrottledConnection {
     private final ArrayDeque<Data> log = new ArrayDeque<>();
     private final ArrayDeque<Data> snapshot = new ArrayDeque<>();
     private final ArrayDeque<Data> buffer = new ArrayDeque<>();
-    private @Nullable Data partlySent;
+    private final LaneMemory logMemory;
+private final LaneMemory snapshotMemory;
+private @Nullable Data partlySent;
     private long logBytes;
     private long snapshotBytes;
     private long logBytesBeforeSnapshot;
     private boolean closed;
 
-    ThrottledConnection(VirtualTime time, Wire wire, LongSupplier roundTripNanos) {
+    ThrottledConnection(VirtualTime time, Wire wire, MemoryBudget budget, LongSupplier roundTripNanos) {
+logMemory = new LaneMemory(budget, Lane.LOG);
+snapshotMemory = new LaneMemory(budget, Lane.SNAPSHOT);
         this.time = time;
         this.wire = wire;
         this.roundTripNanos = roundTripNanos;
@@ -60,13 +67,23 @@ final class ThrottledConnection {
     boolean hasCapacity(Lane lane) {
         return switch (lane) {
             case CONTROL -> true;
-            case LOG -> logBytes < NettyOptions.defaults().maxQueuedLogBytes();
-            case SNAPSHOT -> snapshotBytes < NettyOptions.defaults().maxQueuedSnapshotBytes();
+            case LOG -> logBytes < NettyOptions.defaults().maxQueuedLogBytes() && !logMemory.isFull();
+            case SNAPSHOT -> snapshotBytes < NettyOptions.defaults().maxQueuedSnapshotBytes() && !snapshotMemory.isFull();
         };
     }
 
-    /** Queues a message, and runs the task once its last byte has been transmitted. */
-    void send(Lane lane, long bytes, Runnable onTransmitted) {
+    /** Returns the account of a bulk lane. Control messages never wait in a lane. */
+LaneMemory memory(Lane lane) {
+return lane == Lane.LOG ? logMemory : snapshotMemory;
+}
+
+/**
+ * Queues a message, and runs the task once its last byte has been transmitted.
+ *
+ * @param bytes the size on the link, which may be scaled
+ * @param heldBytes the memory that the message takes while it waits in its lane
+ */
+void send(Lane lane, long bytes, long heldBytes, Runnable onTransmitted) {
         Data message = new Data(lane, bytes, onTransmitted);
         if (lane == Lane.CONTROL) {
             if (window.sendingControl(time.now())) {
@@ -76,7 +93,9 @@ final class ThrottledConnection {
             return;
         }
         (lane == Lane.LOG ? log : snapshot).addLast(message);
-        count(lane, bytes);
+        message.chargedBytes = heldBytes;
+memory(lane).charge(heldBytes);
+count(lane, bytes);
         window.queued(lane, bytes, time.now());
         fillWindow();
     }
@@ -84,6 +103,8 @@ final class ThrottledConnection {
     /** Loses all that has not been transmitted. */
     void close() {
         closed = true;
+logMemory.close();
+snapshotMemory.close();
     }
 
     private void count(Lane lane, long bytes) {
@@ -106,6 +127,9 @@ final class ThrottledConnection {
             count(message.lane, -bytes);
             boolean isLast = message.remainingBytes == 0;
             partlySent = isLast ? null : message;
+if (isLast) {
+memory(message.lane).release(message.chargedBytes);
+}
             boolean probed = window.sent(message.lane, bytes, time.now());
             write(
                     new Data(

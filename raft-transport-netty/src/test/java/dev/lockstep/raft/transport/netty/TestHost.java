@@ -2,6 +2,7 @@ package dev.lockstep.raft.transport.netty;
 
 import static org.awaitility.Awaitility.await;
 
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
@@ -31,7 +32,10 @@ public final class TestHost implements Transport.Receiver {
     /** What this host remembers of its peers. */
     volatile PeerBoots memory = PeerBoots.NONE;
 
-    public TestHost(NodeId node, NettyTransport transport) {
+    public final MemoryBudget budget = new MemoryBudget(1L << 30);
+public volatile boolean backlogged;
+
+public TestHost(NodeId node, NettyTransport transport) {
         this.node = node;
         this.transport = transport;
     }
@@ -100,6 +104,16 @@ public final class TestHost implements Transport.Receiver {
     }
 
     @Override
+public MemoryBudget memory() {
+return budget;
+}
+
+@Override
+public boolean isBacklogged() {
+return backlogged;
+}
+
+@Override
     public void received(Envelope envelope) {
         threads.add(Thread.currentThread().getName());
         received.add(envelope);
