@@ -1,5 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
+import java.nio.ByteBuffer;
+import java.io.OutputStream;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -17,9 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record CapturedState(Payload replicated, @Nullable SnapshotSource application)
         implements SnapshotStore.Content {
+private static final int PIECE_BYTES = 64 << 10;
+
     @Override
     public void writeTo(SnapshotWriter out) throws IOException {
-        out.section(SnapshotSection.REPLICATED).write(replicated.toByteArray());
+        writeReplicated(out.section(SnapshotSection.REPLICATED));
         if (application == null) {
             return;
         }
@@ -28,7 +32,18 @@ public record CapturedState(Payload replicated, @Nullable SnapshotSource applica
         data.flush();
     }
 
-    /** Releases the state machine's snapshot resources. */
+    /** Writes in pieces, because the session table may take a large part of the heap. */
+private void writeReplicated(OutputStream section) throws IOException {
+ByteBuffer rest = replicated.asByteBuffer();
+byte[] piece = new byte[Math.min(rest.remaining(), PIECE_BYTES)];
+while (rest.hasRemaining()) {
+int size = Math.min(rest.remaining(), piece.length);
+rest.get(piece, 0, size);
+section.write(piece, 0, size);
+}
+}
+
+/** Releases the state machine's snapshot resources. */
     public void close() {
         if (application != null) {
             application.close();
