@@ -1,12 +1,15 @@
 package dev.lockstep.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -19,11 +22,10 @@ import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import dev.lockstep.raft.spi.MemoryUse;
-import java.util.ArrayList;
 import org.junit.jupiter.api.Test;
 
 /** Simulated hosts with a small memory budget, whose node 2 needs a snapshot of every group. */
@@ -59,17 +61,27 @@ class ConcurrentDownloadsTest {
     }
 
     private void assertCatchesUp(int seconds) {
-        await(seconds, () -> {
-            mostDownloads = Math.max(mostDownloads, downloads());
-            assertThat(hosts).allMatch(host -> host.memory().usedBytes() < BUDGET_BYTES);
-            return List.of(groups[2]).stream().allMatch(group -> group.status().snapshot() > 0);
-        });
-        await(30, () -> hosts.stream().allMatch(host -> host.memory().usedBytes(MemoryUse.SNAPSHOTS) == 0));
+        await(
+                seconds,
+                () -> {
+                    mostDownloads = Math.max(mostDownloads, downloads());
+                    assertThat(hosts).allMatch(host -> host.memory().usedBytes() < BUDGET_BYTES);
+                    return List.of(groups[2]).stream()
+                            .allMatch(group -> group.status().snapshot() > 0);
+                });
+        await(
+                30,
+                () ->
+                        hosts.stream()
+                                .allMatch(
+                                        host -> host.memory().usedBytes(MemoryUse.SNAPSHOTS) == 0));
     }
 
     private long downloads() {
         var reports = List.of(groups[2]).stream().map(RaftGroup::report).toList();
-        return reports.stream().filter(report -> !join(report).snapshotTransfers().isEmpty()).count();
+        return reports.stream()
+                .filter(report -> !join(report).snapshotTransfers().isEmpty())
+                .count();
     }
 
     private void startWithLaggingHost() throws IOException {
@@ -78,7 +90,10 @@ class ConcurrentDownloadsTest {
         }
         for (RaftGroup group : groups[0]) {
             join(group.propose(Payload.EMPTY));
-            join(group.transferLeadership(node(0)));
+            time.runFor(SECOND / 5);
+            if (group.status().role() != Role.LEADER) {
+                join(group.transferLeadership(node(0)));
+            }
         }
         network.partition(List.of(node(2)), List.of(node(0), node(1)));
         for (int round = 0; round < 2; round++) {
@@ -96,13 +111,18 @@ class ConcurrentDownloadsTest {
     private void start(int i) throws IOException {
         String name = node(i).value();
         MachineClock clock = MachineClock.exact(time);
-        SimulatedProcess process = new SimulatedProcess(time, clock, SchedulingDelays.CALM, name, i);
+        SimulatedProcess process =
+                new SimulatedProcess(time, clock, SchedulingDelays.CALM, name, i);
         RaftHost host =
                 RaftHost.builder()
                         .cluster("test")
                         .node(name)
                         .peers("n0=simulated:1", "n1=simulated:2", "n2=simulated:3")
-                        .storage(FileStorage.on(new SimulatedDisk(time, name).mount(), time.random().fork(name)).withSegmentBytes(256 << 10))
+                        .storage(
+                                FileStorage.on(
+                                                new SimulatedDisk(time, name).mount(),
+                                                time.random().fork(name))
+                                        .withSegmentBytes(256 << 10))
                         .transport(network.transport(node(i), process, true))
                         .workers(process)
                         .clock(clock)
@@ -110,7 +130,12 @@ class ConcurrentDownloadsTest {
                         .coreThreads(2)
                         .applyThreads(1)
                         .memoryBytes(BUDGET_BYTES)
-                        .options(RaftOptions.defaults().with().keptLogBytes(0).snapshotChunkBytes(16 << 10).build())
+                        .options(
+                                RaftOptions.defaults()
+                                        .with()
+                                        .keptLogBytes(0)
+                                        .snapshotChunkBytes(16 << 10)
+                                        .build())
                         .start();
         hosts.add(host);
         for (int g = 0; g < GROUPS; g++) {

@@ -1,7 +1,5 @@
 package dev.lockstep.raft.runtime.apply;
 
-import java.nio.ByteBuffer;
-import java.io.OutputStream;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.spi.SnapshotSource;
@@ -9,6 +7,8 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record CapturedState(Payload replicated, @Nullable SnapshotSource application)
         implements SnapshotStore.Content {
-private static final int PIECE_BYTES = 64 << 10;
+    private static final int PIECE_BYTES = 64 << 10;
 
     @Override
     public void writeTo(SnapshotWriter out) throws IOException {
@@ -33,17 +33,17 @@ private static final int PIECE_BYTES = 64 << 10;
     }
 
     /** Writes in pieces, because the session table may take a large part of the heap. */
-private void writeReplicated(OutputStream section) throws IOException {
-ByteBuffer rest = replicated.asByteBuffer();
-byte[] piece = new byte[Math.min(rest.remaining(), PIECE_BYTES)];
-while (rest.hasRemaining()) {
-int size = Math.min(rest.remaining(), piece.length);
-rest.get(piece, 0, size);
-section.write(piece, 0, size);
-}
-}
+    private void writeReplicated(OutputStream section) throws IOException {
+        ByteBuffer rest = replicated.asByteBuffer();
+        byte[] piece = new byte[Math.min(rest.remaining(), PIECE_BYTES)];
+        while (rest.hasRemaining()) {
+            int size = Math.min(rest.remaining(), piece.length);
+            rest.get(piece, 0, size);
+            section.write(piece, 0, size);
+        }
+    }
 
-/** Releases the state machine's snapshot resources. */
+    /** Releases the state machine's snapshot resources. */
     public void close() {
         if (application != null) {
             application.close();

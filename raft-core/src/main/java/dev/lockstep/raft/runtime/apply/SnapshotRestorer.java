@@ -68,7 +68,7 @@ final class SnapshotRestorer {
         try (InputStream in = new BufferedInputStream(file, 1 << 16)) {
             reader = new SnapshotReader(in, "snapshot " + id + " of group " + group);
             state.restore(new AppliedState().save()); // frees the old sessions before the read
-state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
+            state.restore(Payload.wrap(reader.section(SnapshotSection.REPLICATED).readAllBytes()));
             if (durable != null && durable.canReplayFrom(id.position().index())) {
                 return null; // the durable store already includes this snapshot
             }

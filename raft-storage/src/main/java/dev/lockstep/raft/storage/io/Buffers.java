@@ -12,9 +12,14 @@ public final class Buffers {
     static final long DIRECT_LIMIT_BYTES = DirectMemoryLimit.find();
 
     /** The size of a full write batch or a recovery chunk: 1/128 of the heap, from 1 to 4 MiB. */
-public static final int BULK_BYTES = (int) Long.highestOneBit(Math.max(1 << 20, Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 128)));
+    public static final int BULK_BYTES =
+            (int)
+                    Long.highestOneBit(
+                            Math.max(
+                                    1 << 20,
+                                    Math.min(4 << 20, Runtime.getRuntime().maxMemory() / 128)));
 
-private static final Logger LOG = Loggers.of(Buffers.class);
+    private static final Logger LOG = Loggers.of(Buffers.class);
     private static final int ALIGNMENT = DirectChannel.MAX_UNIT_BYTES;
 
     /** A log holds about three buffers, and shares the limit with other logs and the network. */

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.storage.segment;
 
-import dev.lockstep.raft.storage.io.Buffers;
 import dev.lockstep.raft.storage.format.Blocks;
+import dev.lockstep.raft.storage.io.Buffers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.storage.wal;
 
-import dev.lockstep.raft.storage.io.Buffers;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.spi.LogStore;
@@ -13,6 +12,7 @@ import dev.lockstep.raft.storage.index.EntryIndex;
 import dev.lockstep.raft.storage.index.RecordEncoder;
 import dev.lockstep.raft.storage.index.ReplicaLog;
 import dev.lockstep.raft.storage.index.Replicas;
+import dev.lockstep.raft.storage.io.Buffers;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.recovery.Recovery;
 import dev.lockstep.raft.storage.segment.Segment;

@@ -52,14 +52,15 @@ class EntryLocationsTest {
     }
 
     @Test
-void twoPagesOfAThousandGroupsTakeATenthOfTheHeap() {
-for (long heapBytes = 64 << 20; heapBytes < 8L << 30; heapBytes += 16 << 20) {
-assertThat(2000L * 12 * IndexFile.pageEntries(heapBytes)).isLessThanOrEqualTo(heapBytes / 10);
-}
-assertThat(IndexFile.pageEntries(1 << 30)).isEqualTo(4096);
-}
+    void twoPagesOfAThousandGroupsTakeATenthOfTheHeap() {
+        for (long heapBytes = 64 << 20; heapBytes < 8L << 30; heapBytes += 16 << 20) {
+            assertThat(2000L * 12 * IndexFile.pageEntries(heapBytes))
+                    .isLessThanOrEqualTo(heapBytes / 10);
+        }
+        assertThat(IndexFile.pageEntries(1 << 30)).isEqualTo(4096);
+    }
 
-@Test
+    @Test
     void corruptPageIsNeverUsed() {
         append(3 * PAGE_ENTRIES);
         disk.flip(IndexFile.NAME, 100);

@@ -1,12 +1,12 @@
 package dev.lockstep.raft.testkit.net;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.testkit.sim.SeededRandom;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
@@ -254,7 +254,8 @@ public final class SimulatedNetwork {
         Wire back = wire(wire.link.back());
         return new ThrottledConnection(
                 time,
-                wire, budget,
+                wire,
+                budget,
                 () -> 2 * faults.latencyNanos(random) + wire.slownessNanos + back.slownessNanos);
     }
 
@@ -299,10 +300,10 @@ public final class SimulatedNetwork {
             frames = new WireFrames();
         }
         long bytes = frames.size(envelope);
-throttled.send(
+        throttled.send(
                 Lane.of(message),
                 bytes + (payloadScale - 1) * PayloadBytes.of(message),
-bytes,
+                bytes,
                 () -> transmitted(from, target, wire, envelope));
     }
 

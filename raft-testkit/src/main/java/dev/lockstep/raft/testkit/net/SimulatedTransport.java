@@ -1,24 +1,24 @@
 package dev.lockstep.raft.testkit.net;
 
-import java.util.Objects;
-import dev.lockstep.raft.transport.netty.flow.LaneMemory;
-import dev.lockstep.raft.spi.Lane;
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
 import dev.lockstep.raft.testkit.sim.SimulatedLoop;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -47,7 +47,7 @@ public final class SimulatedTransport implements Transport {
     private final List<Envelope> inbox = new ArrayList<>();
     private @Nullable HostIdentity identity;
     private @Nullable Receiver receiver;
-private @Nullable MemoryBudget budget;
+    private @Nullable MemoryBudget budget;
 
     SimulatedTransport(
             SimulatedNetwork network, NodeId node, SimulatedProcess process, boolean lendsLoop) {
@@ -63,7 +63,7 @@ private @Nullable MemoryBudget budget;
     public void start(HostIdentity self, Peers peers, Receiver to) {
         identity = self;
         receiver = to;
-budget = to.memory();
+        budget = to.memory();
         to.linkDelays(this::delay);
         network.started(this);
     }
@@ -79,12 +79,13 @@ budget = to.memory();
             return false;
         }
         ThrottledConnection connection = throttled.get(to);
-Lane lane = Lane.of(envelope.message());
-LaneMemory memory = connection == null || lane == Lane.CONTROL ? null : connection.memory(lane);
-if (memory != null) { // until the flush, so that one batch cannot overfill the lane
-memory.charge(PayloadBytes.of(envelope.message()));
-}
-outbox.add(new Queued(wire(to), envelope, memory));
+        Lane lane = Lane.of(envelope.message());
+        LaneMemory memory =
+                connection == null || lane == Lane.CONTROL ? null : connection.memory(lane);
+        if (memory != null) { // until the flush, so that one batch cannot overfill the lane
+            memory.charge(PayloadBytes.of(envelope.message()));
+        }
+        outbox.add(new Queued(wire(to), envelope, memory));
         return true;
     }
 
@@ -96,11 +97,11 @@ outbox.add(new Queued(wire(to), envelope, memory));
             }
         }
         for (Queued queued : outbox) {
-if (queued.memory != null) {
-queued.memory.release(PayloadBytes.of(queued.envelope.message()));
-}
-}
-outbox.clear();
+            if (queued.memory != null) {
+                queued.memory.release(PayloadBytes.of(queued.envelope.message()));
+            }
+        }
+        outbox.clear();
     }
 
     @Override
@@ -118,7 +119,8 @@ outbox.clear();
     @Nullable ThrottledConnection throttled(Wire wire) {
         NodeId peer = wire.link.to();
         return wire.bytesPerSecond > 0 && connected.containsKey(peer)
-                ? throttled.computeIfAbsent(peer, key -> network.throttle(wire, Objects.requireNonNull(budget)))
+                ? throttled.computeIfAbsent(
+                        peer, key -> network.throttle(wire, Objects.requireNonNull(budget)))
                 : throttled.get(peer);
     }
 

@@ -1,10 +1,10 @@
 package dev.lockstep.raft.testkit.net;
 
-import dev.lockstep.raft.transport.netty.flow.LaneMemory;
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.Lane;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.testkit.sim.VirtualTime;
 import dev.lockstep.raft.transport.netty.NettyOptions;
+import dev.lockstep.raft.transport.netty.flow.LaneMemory;
 import dev.lockstep.raft.transport.netty.flow.ReceiveDelay;
 import dev.lockstep.raft.transport.netty.flow.SendWindow;
 import java.util.ArrayDeque;
@@ -29,7 +29,7 @@ final class ThrottledConnection {
         final Lane lane;
         final Runnable onTransmitted;
         long remainingBytes;
-long chargedBytes;
+        long chargedBytes;
 
         Data(Lane lane, long bytes, Runnable onTransmitted) {
             this.lane = lane;
@@ -47,16 +47,17 @@ long chargedBytes;
     private final ArrayDeque<Data> snapshot = new ArrayDeque<>();
     private final ArrayDeque<Data> buffer = new ArrayDeque<>();
     private final LaneMemory logMemory;
-private final LaneMemory snapshotMemory;
-private @Nullable Data partlySent;
+    private final LaneMemory snapshotMemory;
+    private @Nullable Data partlySent;
     private long logBytes;
     private long snapshotBytes;
     private long logBytesBeforeSnapshot;
     private boolean closed;
 
-    ThrottledConnection(VirtualTime time, Wire wire, MemoryBudget budget, LongSupplier roundTripNanos) {
-logMemory = new LaneMemory(budget, Lane.LOG);
-snapshotMemory = new LaneMemory(budget, Lane.SNAPSHOT);
+    ThrottledConnection(
+            VirtualTime time, Wire wire, MemoryBudget budget, LongSupplier roundTripNanos) {
+        logMemory = new LaneMemory(budget, Lane.LOG);
+        snapshotMemory = new LaneMemory(budget, Lane.SNAPSHOT);
         this.time = time;
         this.wire = wire;
         this.roundTripNanos = roundTripNanos;
@@ -67,23 +68,26 @@ snapshotMemory = new LaneMemory(budget, Lane.SNAPSHOT);
     boolean hasCapacity(Lane lane) {
         return switch (lane) {
             case CONTROL -> true;
-            case LOG -> logBytes < NettyOptions.defaults().maxQueuedLogBytes() && !logMemory.isFull();
-            case SNAPSHOT -> snapshotBytes < NettyOptions.defaults().maxQueuedSnapshotBytes() && !snapshotMemory.isFull();
+            case LOG ->
+                    logBytes < NettyOptions.defaults().maxQueuedLogBytes() && !logMemory.isFull();
+            case SNAPSHOT ->
+                    snapshotBytes < NettyOptions.defaults().maxQueuedSnapshotBytes()
+                            && !snapshotMemory.isFull();
         };
     }
 
     /** Returns the account of a bulk lane. Control messages never wait in a lane. */
-LaneMemory memory(Lane lane) {
-return lane == Lane.LOG ? logMemory : snapshotMemory;
-}
+    LaneMemory memory(Lane lane) {
+        return lane == Lane.LOG ? logMemory : snapshotMemory;
+    }
 
-/**
- * Queues a message, and runs the task once its last byte has been transmitted.
- *
- * @param bytes the size on the link, which may be scaled
- * @param heldBytes the memory that the message takes while it waits in its lane
- */
-void send(Lane lane, long bytes, long heldBytes, Runnable onTransmitted) {
+    /**
+     * Queues a message, and runs the task once its last byte has been transmitted.
+     *
+     * @param bytes the size on the link, which may be scaled
+     * @param heldBytes the memory that the message takes while it waits in its lane
+     */
+    void send(Lane lane, long bytes, long heldBytes, Runnable onTransmitted) {
         Data message = new Data(lane, bytes, onTransmitted);
         if (lane == Lane.CONTROL) {
             if (window.sendingControl(time.now())) {
@@ -94,8 +98,8 @@ void send(Lane lane, long bytes, long heldBytes, Runnable onTransmitted) {
         }
         (lane == Lane.LOG ? log : snapshot).addLast(message);
         message.chargedBytes = heldBytes;
-memory(lane).charge(heldBytes);
-count(lane, bytes);
+        memory(lane).charge(heldBytes);
+        count(lane, bytes);
         window.queued(lane, bytes, time.now());
         fillWindow();
     }
@@ -103,8 +107,8 @@ count(lane, bytes);
     /** Loses all that has not been transmitted. */
     void close() {
         closed = true;
-logMemory.close();
-snapshotMemory.close();
+        logMemory.close();
+        snapshotMemory.close();
     }
 
     private void count(Lane lane, long bytes) {
@@ -127,9 +131,9 @@ snapshotMemory.close();
             count(message.lane, -bytes);
             boolean isLast = message.remainingBytes == 0;
             partlySent = isLast ? null : message;
-if (isLast) {
-memory(message.lane).release(message.chargedBytes);
-}
+            if (isLast) {
+                memory(message.lane).release(message.chargedBytes);
+            }
             boolean probed = window.sent(message.lane, bytes, time.now());
             write(
                     new Data(

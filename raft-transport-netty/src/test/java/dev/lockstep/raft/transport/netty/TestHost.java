@@ -2,10 +2,10 @@ package dev.lockstep.raft.transport.netty;
 
 import static org.awaitility.Awaitility.await;
 
-import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
 import java.net.InetSocketAddress;
@@ -33,9 +33,9 @@ public final class TestHost implements Transport.Receiver {
     volatile PeerBoots memory = PeerBoots.NONE;
 
     public final MemoryBudget budget = new MemoryBudget(1L << 30);
-public volatile boolean backlogged;
+    public volatile boolean backlogged;
 
-public TestHost(NodeId node, NettyTransport transport) {
+    public TestHost(NodeId node, NettyTransport transport) {
         this.node = node;
         this.transport = transport;
     }
@@ -104,16 +104,16 @@ public TestHost(NodeId node, NettyTransport transport) {
     }
 
     @Override
-public MemoryBudget memory() {
-return budget;
-}
+    public MemoryBudget memory() {
+        return budget;
+    }
 
-@Override
-public boolean isBacklogged() {
-return backlogged;
-}
+    @Override
+    public boolean isBacklogged() {
+        return backlogged;
+    }
 
-@Override
+    @Override
     public void received(Envelope envelope) {
         threads.add(Thread.currentThread().getName());
         received.add(envelope);

@@ -64,48 +64,52 @@ class InboundConnectionTest extends LeakChecked {
     }
 
     private EmbeddedChannel established() {
-EmbeddedChannel accepted = new EmbeddedChannel(new InboundConnection(host, links));
-accepted.writeInbound(Unpooled.wrappedBuffer(HandshakeFrames.magic(), HandshakeFrames.encode(new Frame.Hello(1, 1, n2, n1.node(), 42, 1000, null))));
-accepted.freezeTime();
-return accepted;
-}
+        EmbeddedChannel accepted = new EmbeddedChannel(new InboundConnection(host, links));
+        accepted.writeInbound(
+                Unpooled.wrappedBuffer(
+                        HandshakeFrames.magic(),
+                        HandshakeFrames.encode(
+                                new Frame.Hello(1, 1, n2, n1.node(), 42, 1000, null))));
+        accepted.freezeTime();
+        return accepted;
+    }
 
-@Test
-void partialFrameIsChargedUntilItsConnectionCloses() {
-EmbeddedChannel accepted = established();
-accepted.writeInbound(Unpooled.copyInt(1 << 20, 0));
-assertThat(host.memory.usedBytes()).isEqualTo(1 << 20);
-accepted.finishAndReleaseAll();
-assertThat(host.memory.usedBytes()).isZero();
-clock.finishAndReleaseAll();
-}
+    @Test
+    void partialFrameIsChargedUntilItsConnectionCloses() {
+        EmbeddedChannel accepted = established();
+        accepted.writeInbound(Unpooled.copyInt(1 << 20, 0));
+        assertThat(host.memory.usedBytes()).isEqualTo(1 << 20);
+        accepted.finishAndReleaseAll();
+        assertThat(host.memory.usedBytes()).isZero();
+        clock.finishAndReleaseAll();
+    }
 
-@Test
-void backlogPausesReadingButAStalledLoopDoesSoOnlyOnce() {
-TestHost receiver = (TestHost) host.receiver;
-EmbeddedChannel accepted = established();
-receiver.backlogged = true;
-assertThat(millisPausedByARead(accepted)).isEqualTo(ReadThrottle.MAX_CHECKS);
-assertThat(millisPausedByARead(accepted)).isZero();
-receiver.backlogged = false;
-assertThat(millisPausedByARead(accepted)).isZero();
-receiver.backlogged = true;
-assertThat(millisPausedByARead(accepted)).isPositive();
-accepted.finishAndReleaseAll();
-clock.finishAndReleaseAll();
-}
+    @Test
+    void backlogPausesReadingButAStalledLoopDoesSoOnlyOnce() {
+        TestHost receiver = (TestHost) host.receiver;
+        EmbeddedChannel accepted = established();
+        receiver.backlogged = true;
+        assertThat(millisPausedByARead(accepted)).isEqualTo(ReadThrottle.MAX_CHECKS);
+        assertThat(millisPausedByARead(accepted)).isZero();
+        receiver.backlogged = false;
+        assertThat(millisPausedByARead(accepted)).isZero();
+        receiver.backlogged = true;
+        assertThat(millisPausedByARead(accepted)).isPositive();
+        accepted.finishAndReleaseAll();
+        clock.finishAndReleaseAll();
+    }
 
-private static int millisPausedByARead(EmbeddedChannel accepted) {
-accepted.writeInbound(Unpooled.wrappedBuffer(HandshakeFrames.encode(Frame.Signal.PING)));
-int millis = 0;
-for (; !accepted.config().isAutoRead() && millis < 1000; millis++) {
-accepted.advanceTimeBy(1, TimeUnit.MILLISECONDS);
-accepted.runScheduledPendingTasks();
-}
-return millis;
-}
+    private static int millisPausedByARead(EmbeddedChannel accepted) {
+        accepted.writeInbound(Unpooled.wrappedBuffer(HandshakeFrames.encode(Frame.Signal.PING)));
+        int millis = 0;
+        for (; !accepted.config().isAutoRead() && millis < 1000; millis++) {
+            accepted.advanceTimeBy(1, TimeUnit.MILLISECONDS);
+            accepted.runScheduledPendingTasks();
+        }
+        return millis;
+    }
 
-/** A connection that comes from somewhere. */
+    /** A connection that comes from somewhere. */
     private static final class From extends EmbeddedChannel {
         private final InetSocketAddress address;
 
