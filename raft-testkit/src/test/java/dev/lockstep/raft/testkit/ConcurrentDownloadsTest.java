@@ -88,11 +88,13 @@ class ConcurrentDownloadsTest {
         for (int i = 0; i < 3; i++) {
             start(i);
         }
-        for (RaftGroup group : groups[0]) {
-            join(group.propose(Payload.EMPTY));
+        for (int g = 0; g < GROUPS; g++) {
+            join(groups[0][g].propose(Payload.EMPTY));
             time.runFor(SECOND / 5);
-            if (group.status().role() != Role.LEADER) {
-                join(group.transferLeadership(node(0)));
+            for (int i = 1; i < 3; i++) {
+                if (groups[i][g].status().role() == Role.LEADER) {
+                    join(groups[i][g].transferLeadership(node(0)));
+                }
             }
         }
         network.partition(List.of(node(2)), List.of(node(0), node(1)));

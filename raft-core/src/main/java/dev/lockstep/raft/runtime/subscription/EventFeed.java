@@ -6,7 +6,6 @@ import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PublishedEvent;
 import dev.lockstep.raft.runtime.request.PendingCall;
-import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ObjLongConsumer;
@@ -42,11 +41,6 @@ public final class EventFeed {
     private long unreportedBytes;
 
     private record Poll(String prefix, long afterIndex, PendingCall<EventPage> call) {}
-
-    /** Creates a feed with a separate memory budget of the default size. */
-    public EventFeed(PendingCall.Group group, ObjLongConsumer<Runnable> timer) {
-        this(group, new EventMemory(new MemoryBudget(MemoryBudget.defaultLimitBytes())), timer);
-    }
 
     /** Creates a feed. The timer is thread-safe and runs a task after a delay in nanoseconds. */
     public EventFeed(PendingCall.Group group, EventMemory memory, ObjLongConsumer<Runnable> timer) {

@@ -32,8 +32,10 @@ import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
+import dev.lockstep.raft.runtime.subscription.EventMemory;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.SnapshotStore;
@@ -81,7 +83,10 @@ class ApplierTest {
                         (task, nanos) -> {},
                         Clock.SYSTEM),
                 new ApplyLoad(),
-                new EventFeed(new DetachedGroup(Runnable::run), (task, nanos) -> {}),
+                new EventFeed(
+                        new DetachedGroup(Runnable::run),
+                        new EventMemory(new MemoryBudget(1L << 30)),
+                        (task, nanos) -> {}),
                 applied::add,
                 failed,
                 hashes::add,
