@@ -237,6 +237,7 @@ class SlowDiskTest {
         slow(300, 0);
         write(12);
         for (int round = 0; round < 5; round++) {
+            pass(1); // no write is in progress that would show the slow disk
             for (RaftHost host : hosts) {
                 CompletableFuture<?> unused = host.balanceLeaders();
             }
