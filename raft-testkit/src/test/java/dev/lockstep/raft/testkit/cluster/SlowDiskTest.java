@@ -241,8 +241,11 @@ class SlowDiskTest {
             for (RaftHost host : hosts) {
                 CompletableFuture<?> unused = host.balanceLeaders();
             }
+            for (int step = 0; step < 100; step++) { // a slow leader would soon hand over again
+                time.runFor(10 * MILLI);
+                assertThat(ledBy(0)).isZero();
+            }
             write(2);
-            assertThat(ledBy(0)).isZero();
         }
     }
 
