@@ -63,6 +63,7 @@ public final class Applier {
     private final QueryRunner queries;
     private AppliedState state = new AppliedState();
     private SessionMemory.@Nullable Share sessionMemory;
+    private Runnable requestSnapshot = () -> {};
     private final UnaryOperator<Payload> machineAtCurrent = this::runMachine;
 
     /** The entry being applied. */
@@ -140,8 +141,13 @@ public final class Applier {
                         () -> appliedIndex);
     }
 
-    /** Bounds the memory of session results. Called before the first entry or snapshot. */
-    public void limitSessions(SessionMemory.Share share) {
+    /**
+     * Bounds the memory of session results. Called before the first entry or snapshot.
+     *
+     * @param requestSnapshot runs on the apply thread when a durable store holds too many results
+     */
+    public void limitSessions(SessionMemory.Share share, Runnable requestSnapshot) {
+        this.requestSnapshot = requestSnapshot;
         sessionMemory = share;
         state = new AppliedState(share);
     }
@@ -351,6 +357,9 @@ public final class Applier {
         hasSessions = state.sessions() > 0;
         if (sessionMemory != null) {
             sessionMemory.update(state.sessionBytes(), state.sessionQuotaBytes());
+            if (durable != null && durable.takeSnapshotDue(sessionMemory.noteIntervalBytes())) {
+                requestSnapshot.run();
+            }
         }
     }
 

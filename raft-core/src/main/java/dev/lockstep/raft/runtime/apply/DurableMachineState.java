@@ -22,6 +22,9 @@ public final class DurableMachineState {
     /** The key of the {@link PositionNote} note. Session results use log indexes as keys. */
     static final long POSITION_KEY = 0;
 
+    /** The heap that a recovered result needs beyond its bytes. */
+    private static final int RESULT_OVERHEAD_BYTES = 112;
+
     private final DurableStateMachine machine;
     private final long groupKey;
     private final UUID incarnation;
@@ -43,6 +46,9 @@ public final class DurableMachineState {
 
     /** The index of the previous snapshot, which is the fallback if the newest is corrupt. */
     private long olderSnapshot;
+
+    /** The heap that a restart would need for the results since {@link #takeSnapshotDue}. */
+    private long resultBytes;
 
     DurableMachineState(
             DurableStateMachine machine,
@@ -101,6 +107,7 @@ public final class DurableMachineState {
                             + reached
                             + " has no note with the result of this session command");
         }
+        resultBytes += RESULT_OVERHEAD_BYTES + answer.size();
         return answer;
     }
 
@@ -108,7 +115,18 @@ public final class DurableMachineState {
     void recordResult(Entry entry, Payload answer) {
         if (entry.kind() == EntryKind.SESSION_COMMAND) {
             answers.add(entry.index(), answer);
+            resultBytes += RESULT_OVERHEAD_BYTES + answer.size();
         }
+    }
+
+    /**
+     * Returns true each time that this many further bytes of results are stored. A restart loads
+     * all of them, and only snapshots let them be deleted.
+     */
+    boolean takeSnapshotDue(long intervalBytes) {
+        boolean due = resultBytes >= intervalBytes;
+        resultBytes = due ? 0 : resultBytes;
+        return due;
     }
 
     /** Commits a batch, unless the store already includes it. */

@@ -27,7 +27,11 @@ public final class SessionMemory {
     /** Leaves space for a few sessions however many groups there are. */
     private static final long MIN_QUOTA_BYTES = 4096;
 
+    /** Keeps many groups from taking a snapshot every few commands. */
+    private static final long MIN_NOTE_BYTES = 64 * 1024;
+
     private final long limitBytes;
+    private final long noteBytes;
     private final Function<@Nullable Configuration, MemberCapabilities> members;
     private final AtomicLong retainedBytes = new AtomicLong();
     private final AtomicLong usedBytes = new AtomicLong();
@@ -36,6 +40,7 @@ public final class SessionMemory {
     public SessionMemory(
             long budgetBytes, Function<@Nullable Configuration, MemberCapabilities> members) {
         this.limitBytes = budgetBytes / 4 * 3;
+        this.noteBytes = budgetBytes / 8;
         this.members = members;
     }
 
@@ -100,6 +105,11 @@ public final class SessionMemory {
                 ownUsedBytes = used;
                 quotaBytes = quota;
             }
+        }
+
+        /** Returns how much of results a durable state machine may store between snapshots. */
+        long noteIntervalBytes() {
+            return Math.max(MIN_NOTE_BYTES, noteBytes / Math.max(1, groupsWithSessions.get()));
         }
 
         public long usedBytes() {

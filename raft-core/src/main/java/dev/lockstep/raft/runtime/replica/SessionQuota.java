@@ -1,6 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.applied.SessionChange;
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -38,8 +40,12 @@ public final class SessionQuota {
     /** Bounds a new replica's session results. Called before it receives any event. */
     public static void install(Replica replica, SessionMemory memory) {
         SessionQuota quota = new SessionQuota(replica, memory);
-        replica.applier.limitSessions(quota.share);
+        replica.applier.limitSessions(quota.share, quota::requestSnapshot);
         replica.view.sessionUse(quota.share::use);
+    }
+
+    private void requestSnapshot() {
+        replica.post(() -> replica.step(new Event.Snapshots(new SnapshotEvent.Wanted())));
     }
 
     private void check() {
