@@ -1,11 +1,13 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's future, with the function that converts a result and its index into its value. */
 public final class ClientFuture<T> {
     private final PendingCall<T> call;
+    private final CompletableFuture<T> future;
     private final Mapper<T> mapper;
 
     /** Converts a result and its log index into the value that the client receives. */
@@ -16,6 +18,7 @@ public final class ClientFuture<T> {
 
     public ClientFuture(PendingCall<T> call, Mapper<T> mapper) {
         this.call = call;
+        this.future = call.future();
         this.mapper = mapper;
     }
 
@@ -24,12 +27,15 @@ public final class ClientFuture<T> {
     }
 
     public CompletableFuture<T> future() {
-        return call.future();
+        return future;
     }
 
     /** Returns whether this call completed the future. */
     boolean complete(long index, Payload answer) {
         boolean completed = future().complete(mapper.of(index, answer));
+        if (answer.size() > ResultAccount.SMALL_BYTES) {
+            call.forgetResult();
+        }
         call.failStop().calls().finished(answer.size());
         return completed;
     }

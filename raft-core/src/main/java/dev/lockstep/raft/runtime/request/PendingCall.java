@@ -74,7 +74,9 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         GroupLogger log();
     }
 
-    private final CompletableFuture<T> future = new GuardedFuture<>(this);
+    /** Replaced by {@link #forgetResult}. Any thread may see either value. */
+    private CompletableFuture<T> future = new GuardedFuture<>(this);
+
     private final Callbacks callbacks;
     private final @Nullable CoreScheduler core;
     private final @Nullable Group group;
@@ -170,6 +172,17 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
 
     public CompletableFuture<T> future() {
         return future;
+    }
+
+    /**
+     * Drops the references to a delivered result. Every derived future refers to this call, and
+     * would otherwise keep the result reachable.
+     */
+    void forgetResult() {
+        if (isFinished()) {
+            future = CompletableFuture.completedFuture(null);
+            delivery = () -> {};
+        }
     }
 
     void abandonWith(Future<?> outer) {

@@ -1,0 +1,45 @@
+package dev.lockstep.raft.runtime.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.runtime.loop.Callbacks;
+import java.lang.ref.WeakReference;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ClientFutureTest {
+    private static final int RESULT_BYTES = 512 << 10;
+
+    private final Callbacks callbacks = new Callbacks(Runnable::run, null);
+
+    private ClientFuture<Payload> newCall() {
+        return new ClientFuture<>(new PendingCall<>(callbacks, null), (index, result) -> result);
+    }
+
+    private static WeakReference<Payload> complete(ClientFuture<Payload> call) {
+        Payload result = Payload.wrap(new byte[RESULT_BYTES]);
+        new FutureCompletion(call, null).done(1, result);
+        return new WeakReference<>(result);
+    }
+
+    @Test
+    void derivedFutureDoesNotKeepALargeResultReachable() {
+        ClientFuture<Payload> call = newCall();
+        CompletableFuture<Integer> size = call.future().thenApply(Payload::size);
+        WeakReference<Payload> result = complete(call);
+        call = null;
+        for (int i = 0; i < 5 && !result.refersTo(null); i++) {
+            System.gc();
+        }
+        assertThat(result.refersTo(null)).isTrue();
+        assertThat(size.join()).isEqualTo(RESULT_BYTES);
+    }
+
+    @Test
+    void callThatFinishesBeforeItsFutureIsTakenStillHasItsResult() {
+        ClientFuture<Payload> call = newCall();
+        WeakReference<Payload> result = complete(call);
+        assertThat(call.future().join()).isSameAs(result.get()).isNotNull();
+    }
+}
