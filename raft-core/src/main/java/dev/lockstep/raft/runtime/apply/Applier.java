@@ -462,6 +462,11 @@ public final class Applier {
         }
         if (result != null) {
             load.resultSize().record(result.size());
+            // Followers hold the results of session commands too, for the notes.
+            if (durable != null
+                    && (proposal != null || entry.kind() == EntryKind.SESSION_COMMAND)) {
+                uncommittedResultBytes += result.size();
+            }
             if (proposal != null) {
                 deliver(proposal, entry.index(), result);
             }
@@ -480,7 +485,6 @@ public final class Applier {
             proposal.applied(index, result);
         } else {
             uncommitted.add(() -> proposal.applied(index, result));
-            uncommittedResultBytes += result.size();
         }
     }
 
