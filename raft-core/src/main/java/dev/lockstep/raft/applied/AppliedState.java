@@ -51,6 +51,7 @@ public final class AppliedState {
             case COMMAND -> machine.apply(entry.payload());
             case SESSION_COMMAND -> sessions.apply(entry, machine);
             case SESSION -> sessions.change(entry);
+            case SESSION_QUOTA -> sessions.limit(entry);
             case NO_OP, CONFIGURATION, COMPARE_STATE -> null;
             case POSITION -> throw new IllegalStateException(entry + " has no payload to apply");
         };

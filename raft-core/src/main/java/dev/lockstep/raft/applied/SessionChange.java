@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  *   2 keep alive  index (8), nonce (8), lowest unanswered sequence (8)
  *   3 close       index (8), nonce (8)
  *   4 expire      idle milliseconds (8)
- *   5 quota       bytes (8)
  * </pre>
  */
 public sealed interface SessionChange {
@@ -49,12 +48,6 @@ public sealed interface SessionChange {
     /** Ends the sessions that have been idle for at least {@code idleMillis} of session time. */
     record Expire(long idleMillis) implements SessionChange {}
 
-    /**
-     * Limits the heap of the sessions and their results, until the last session ends. Versions
-     * without quotas ignore this entry, so it must not be proposed while one is a member.
-     */
-    record Quota(long bytes) implements SessionChange {}
-
     default Payload encode() {
         if (this instanceof Open open) {
             return Payload.wrap(
@@ -72,9 +65,6 @@ public sealed interface SessionChange {
                             .array());
         } else if (this instanceof Close close) {
             return Payload.wrap(withSessionId(3, close.session(), 0).array());
-        } else if (this instanceof Quota quota) {
-            return Payload.wrap(
-                    ByteBuffer.allocate(9).put((byte) 5).putLong(quota.bytes()).array());
         } else {
             long idleMillis = ((Expire) this).idleMillis();
             return Payload.wrap(ByteBuffer.allocate(9).put((byte) 4).putLong(idleMillis).array());
@@ -97,10 +87,6 @@ public sealed interface SessionChange {
         if (code == 4 && bytes.remaining() == 8) {
             long idleMillis = bytes.getLong();
             return idleMillis < 0 ? null : new Expire(idleMillis);
-        }
-        if (code == 5 && bytes.remaining() == 8) {
-            long quotaBytes = bytes.getLong();
-            return quotaBytes < 1 ? null : new Quota(quotaBytes);
         }
         if (code == 1 && bytes.remaining() == OPEN_BYTES - 1) {
             Open open = new Open(bytes.getLong(), bytes.getInt(), bytes.getInt(), bytes.getLong());

@@ -171,11 +171,18 @@ final class SessionTable {
             time.timeout(expire.idleMillis());
             expire(time.nowMillis(), expire.idleMillis());
             return emptyResponse(Outcome.DONE);
-        } else if (change instanceof SessionChange.Quota quota) {
-            quotaBytes(quota.bytes());
-            return emptyResponse(Outcome.DONE);
         }
         return emptyResponse(Outcome.MALFORMED);
+    }
+
+    /** Applies a quota, which holds until the last session ends, and returns the response. */
+    Payload limit(Entry entry) {
+        long bytes = entry.payload().size() == Long.BYTES ? entry.payload().asLong() : 0;
+        if (bytes < 1) {
+            return emptyResponse(Outcome.MALFORMED);
+        }
+        quotaBytes(bytes);
+        return emptyResponse(Outcome.DONE);
     }
 
     private Payload open(Entry entry, SessionChange.Open open) {

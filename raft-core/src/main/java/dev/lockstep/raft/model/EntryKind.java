@@ -21,10 +21,23 @@ public enum EntryKind {
      * A placeholder in a witness's log for any entry other than a configuration. It retains only
      * the term, index and timestamp.
      */
-    POSITION(7);
+    POSITION(7),
+    /**
+     * Sets the quota of the sessions. It has its own kind because versions without quotas refuse an
+     * unknown kind, but skip an unknown {@link #SESSION} entry and would then run other commands.
+     */
+    SESSION_QUOTA(8);
 
     private static final EntryKind[] BY_CODE = {
-        null, COMMAND, NO_OP, CONFIGURATION, SESSION, SESSION_COMMAND, COMPARE_STATE, POSITION
+        null,
+        COMMAND,
+        NO_OP,
+        CONFIGURATION,
+        SESSION,
+        SESSION_COMMAND,
+        COMPARE_STATE,
+        POSITION,
+        SESSION_QUOTA
     };
 
     private final byte code;
@@ -39,11 +52,14 @@ public enum EntryKind {
     }
 
     /**
-     * Returns whether clients can propose, and followers forward, this kind. Only the leader
+     * Returns whether this kind is proposed, so that followers may forward it. Only the leader
      * creates the other kinds.
      */
     public boolean isForClients() {
-        return this == COMMAND || this == SESSION || this == SESSION_COMMAND;
+        return this == COMMAND
+                || this == SESSION
+                || this == SESSION_COMMAND
+                || this == SESSION_QUOTA;
     }
 
     /**

@@ -71,6 +71,10 @@ class SessionQuotaTest {
         return apply(EntryKind.SESSION, change.encode());
     }
 
+    private SessionAnswer limit(long bytes) {
+        return apply(EntryKind.SESSION_QUOTA, Payload.of(bytes));
+    }
+
     private SessionId open(long nonce) {
         return new SessionId(
                 change(new SessionChange.Open(nonce, 100, 100, 1000)).answer().asLong(), nonce);
@@ -86,7 +90,7 @@ class SessionQuotaTest {
     @Test
     void quotaRefusesNewCommandsButAnswersRetries() {
         SessionId session = open(1);
-        change(new SessionChange.Quota(2000));
+        limit(2000);
         SessionAnswer first = command(session, 1, 1, 1000);
         command(session, 2, 1, 1000);
         assertThat(command(session, 3, 1, 1).outcome()).isEqualTo(Outcome.FULL);
@@ -97,9 +101,20 @@ class SessionQuotaTest {
     }
 
     @Test
+    void noEntryThatOlderVersionsSkipSetsAQuota() {
+        open(1);
+        for (byte code = 5; code < 20; code++) {
+            Payload unknown = Payload.wrap(new byte[] {code, 0, 0, 0, 0, 0, 0, 8, 0});
+            assertThat(apply(EntryKind.SESSION, unknown).outcome()).isEqualTo(Outcome.MALFORMED);
+        }
+        assertThat(limit(0).outcome()).isEqualTo(Outcome.MALFORMED);
+        assertThat(state.sessionQuotaBytes()).isZero();
+    }
+
+    @Test
     void smallResultsLeaveEverySessionOneCommand() {
         SessionId greedy = open(1);
-        change(new SessionChange.Quota(2000));
+        limit(2000);
         long sequence = 1;
         while (command(greedy, sequence, 1, 10).outcome() == Outcome.DONE) {
             sequence++;
@@ -114,7 +129,7 @@ class SessionQuotaTest {
     @Test
     void sessionsThemselvesCount() {
         open(1);
-        change(new SessionChange.Quota(2 * Session.HEAP_BYTES));
+        limit(2 * Session.HEAP_BYTES);
         open(2);
         assertThat(change(new SessionChange.Open(3, 100, 100, 1000)).outcome())
                 .isEqualTo(Outcome.TOO_MANY_SESSIONS);
@@ -125,7 +140,7 @@ class SessionQuotaTest {
         SessionId session = open(1);
         command(session, 1, 1, 5000);
         assertThat(state.save().byteAt(0)).isEqualTo((byte) 1);
-        change(new SessionChange.Quota(2000));
+        limit(2000);
         assertThat(state.save().byteAt(0)).isEqualTo((byte) 2);
 
         AppliedState restored = new AppliedState();

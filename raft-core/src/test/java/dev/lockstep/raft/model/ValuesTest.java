@@ -107,10 +107,11 @@ class ValuesTest {
         assertThat(EntryKind.SESSION_COMMAND.code()).isEqualTo((byte) 5);
         assertThat(EntryKind.COMPARE_STATE.code()).isEqualTo((byte) 6);
         assertThat(EntryKind.POSITION.code()).isEqualTo((byte) 7);
+        assertThat(EntryKind.SESSION_QUOTA.code()).isEqualTo((byte) 8);
         for (EntryKind kind : EntryKind.values()) {
             assertThat(EntryKind.ofCode(kind.code())).isEqualTo(kind);
         }
-        for (int unknown : new int[] {-1, 0, 8, 255}) {
+        for (int unknown : new int[] {-1, 0, 9, 255}) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> EntryKind.ofCode(unknown))
                     .withMessage("entry kind " + unknown + " is unknown to this version");

@@ -262,6 +262,7 @@ public final class ProposalGate {
                 window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
         return (kind == EntryKind.SESSION
+                        || kind == EntryKind.SESSION_QUOTA
                         || (window.isOpen(unapplied)
                                 && memory.mayAwaitResult(unapplied, resultBytes())))
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);

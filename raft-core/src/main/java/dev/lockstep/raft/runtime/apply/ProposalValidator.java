@@ -46,7 +46,7 @@ public final class ProposalValidator {
 
     /** Returns whether a proposal may use the allowance for keep-alives. */
     public boolean isEssential(EntryKind kind, Payload payload) {
-        if (kind == EntryKind.SESSION) {
+        if (kind == EntryKind.SESSION || kind == EntryKind.SESSION_QUOTA) {
             return true;
         }
         Payload command = payload;

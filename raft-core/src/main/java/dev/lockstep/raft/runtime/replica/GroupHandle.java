@@ -300,13 +300,17 @@ public final class GroupHandle implements PendingCall.Group {
 
     /** Proposes a session expiry, bypassing admission limits. Called on the leader's core loop. */
     void proposeExpiry(Replica leader, Payload expire) {
+        proposeAsLeader(leader, EntryKind.SESSION, expire);
+    }
+
+    /** Proposes an entry that no client waits for. Runs on the core loop. */
+    void proposeAsLeader(Replica leader, EntryKind kind, Payload payload) {
         if (!lifecycle.isCurrent(leader)) {
             return; // the replica was closed meanwhile
         }
         Completion nobodyWaits =
                 new FutureCompletion(proposalFuture((index, answer) -> answer), null);
-        Proposal proposal =
-                new Proposal(nextId(), EntryKind.SESSION, expire, nobodyWaits, deadlineNanos());
+        Proposal proposal = new Proposal(nextId(), kind, payload, nobodyWaits, deadlineNanos());
         admission.accept(proposal.weightBytes());
         leader.requests.propose(proposal);
     }

@@ -1,8 +1,9 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
+import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
@@ -82,10 +83,10 @@ public final class SessionQuota {
                     .info(
                             LOG,
                             "Limiting the session results of group {} to {} bytes. Its members cannot "
-                                    + "return to a version without quotas while the limit is in force",
+                                    + "return to a version without quotas while the limit is in force or in their logs",
                             replica.group,
                             bytes);
         }
-        replica.handle.proposeExpiry(replica, new SessionChange.Quota(bytes).encode());
+        replica.handle.proposeAsLeader(replica, EntryKind.SESSION_QUOTA, Payload.of(bytes));
     }
 }

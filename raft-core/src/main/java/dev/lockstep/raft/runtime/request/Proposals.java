@@ -111,7 +111,9 @@ public final class Proposals {
         proposal.sequence = order.nextSequence();
         proposal.countedIn = pendingBytes;
         unfinished.add(proposal);
-        if (!proposal.relayed && proposal.kind != EntryKind.SESSION) {
+        if (!proposal.relayed
+                && proposal.kind != EntryKind.SESSION
+                && proposal.kind != EntryKind.SESSION_QUOTA) {
             stream.add(proposal);
         }
         waiting.addLast(proposal);

@@ -253,7 +253,7 @@ class FrameCodecTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {0, 8, -1, Integer.MAX_VALUE})
+    @ValueSource(ints = {0, 9, -1, Integer.MAX_VALUE})
     void anAppendWithOneEntryOfAnUnknownKindIsDroppedAsAWhole(int code) throws IOException {
         Entry first = new Entry(1, 1, EntryKind.COMMAND, 1, Payload.of(1));
         Entry second = new Entry(1, 2, EntryKind.COMMAND, 1, Payload.of(2));
@@ -270,7 +270,7 @@ class FrameCodecTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {8, -1, Integer.MAX_VALUE})
+    @ValueSource(ints = {9, -1, Integer.MAX_VALUE})
     void aForwardedProposalOfAnUnknownKindIsDropped(int code) throws IOException {
         Envelope sent = Samples.envelope(new Random(1), new ForwardProposal(1, 2, Payload.of(1)));
         Wire.Frame.Builder wire = Wire.Frame.parseFrom(Codec.body(codec.encode(sent))).toBuilder();
