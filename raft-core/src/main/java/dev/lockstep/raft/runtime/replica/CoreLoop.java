@@ -286,7 +286,7 @@ public final class CoreLoop implements CoreScheduler {
     }
 
     private void runSoon() {
-        if (scheduled.compareAndSet(false, true)) {
+        if (!scheduled.get() && scheduled.compareAndSet(false, true)) {
             scheduledNanos = isMeasured ? clock.nanoTime() : 0;
             loop.execute(this::runMailbox);
         }

@@ -224,14 +224,18 @@ public final class GroupHandle implements PendingCall.Group {
 
     private void start(Proposal proposal) {
         lifecycle.submit(
-                true,
-                open -> {
-                    admission.taken(proposal.weightBytes());
-                    open.requests.propose(proposal);
-                },
-                cause -> {
-                    admission.withdrawn(proposal.weightBytes());
-                    proposal.completion.notDone(cause);
+                lifecycle.new Request(true) {
+                    @Override
+                    void start(Replica open) {
+                        admission.taken(proposal.weightBytes());
+                        open.requests.propose(proposal);
+                    }
+
+                    @Override
+                    void fail(NotDone cause) {
+                        admission.withdrawn(proposal.weightBytes());
+                        proposal.completion.notDone(cause);
+                    }
                 });
     }
 

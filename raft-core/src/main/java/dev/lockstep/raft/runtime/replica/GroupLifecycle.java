@@ -48,8 +48,33 @@ public final class GroupLifecycle {
 
     private @Nullable Replica replica;
 
-    /** A request, and the handler that fails it if there is no replica. */
-    private record Request(Consumer<Replica> action, Consumer<NotDone> otherwise) {}
+    /** A request to the replica. It is its own task, so that submitting it takes one object. */
+    abstract class Request extends GroupTurn.Task {
+        /** Whether the proposal timeout limits the wait for the replica to open. */
+        private final boolean hasDeadline;
+
+        Request(boolean hasDeadline) {
+            super(turn);
+            this.hasDeadline = hasDeadline;
+        }
+
+        abstract void start(Replica open);
+
+        /** Called instead of {@link #start} if there is no replica. */
+        abstract void fail(NotDone cause);
+
+        @Override
+        final void perform() {
+            if (replica != null) {
+                start(replica);
+            } else if (queued != null && rejection == null) {
+                queueUntilOpen(this, queued);
+            } else {
+                NotDone cause = rejection;
+                fail(cause == null ? closedHere() : cause);
+            }
+        }
+    }
 
     private volatile @Nullable NotDone rejection;
 
@@ -134,17 +159,23 @@ public final class GroupLifecycle {
      * @param otherwise receives the error if there is no replica
      */
     void submit(boolean hasDeadline, Consumer<Replica> action, Consumer<NotDone> otherwise) {
-        turn.post(
-                () -> {
-                    if (replica != null) {
-                        action.accept(replica);
-                    } else if (queued != null && rejection == null) {
-                        queueUntilOpen(new Request(action, otherwise), hasDeadline, queued);
-                    } else {
-                        NotDone cause = rejection;
-                        otherwise.accept(cause == null ? closedHere() : cause);
+        submit(
+                new Request(hasDeadline) {
+                    @Override
+                    void start(Replica open) {
+                        action.accept(open);
+                    }
+
+                    @Override
+                    void fail(NotDone cause) {
+                        otherwise.accept(cause);
                     }
                 });
+    }
+
+    /** Runs a request in the group's next turn. Thread-safe. */
+    void submit(Request request) {
+        host.post(request);
     }
 
     /**
@@ -260,7 +291,7 @@ public final class GroupLifecycle {
         host.replicas().add(open);
         Set<Request> pending = Objects.requireNonNull(queued);
         queued = null;
-        pending.forEach(waiting -> waiting.action().accept(open));
+        pending.forEach(waiting -> waiting.start(open));
         turn.schedule();
     }
 
@@ -276,14 +307,14 @@ public final class GroupLifecycle {
     }
 
     /** Queues a request until the replica opens or the deadline passes. */
-    private void queueUntilOpen(Request pending, boolean hasDeadline, Set<Request> waiting) {
+    private void queueUntilOpen(Request pending, Set<Request> waiting) {
         waiting.add(pending);
-        if (hasDeadline) {
+        if (pending.hasDeadline) {
             host.after(
                     timeoutNanos,
                     () -> {
                         if (queued != null && queued.remove(pending)) {
-                            pending.otherwise().accept(notOpenYet());
+                            pending.fail(notOpenYet());
                         }
                     });
         }
@@ -303,7 +334,7 @@ public final class GroupLifecycle {
         Set<Request> pending = queued;
         queued = null;
         if (pending != null) {
-            pending.forEach(waiting -> waiting.otherwise().accept(cause));
+            pending.forEach(waiting -> waiting.fail(cause));
         }
     }
 

@@ -127,6 +127,7 @@ public final class GroupTurn {
     void runTurn() {
         for (Task queued = first; queued != null; queued = first) {
             first = queued.next;
+            queued.next = null; // a request that has to wait must not keep later tasks reachable
             last = first == null ? null : last;
             try {
                 queued.perform();

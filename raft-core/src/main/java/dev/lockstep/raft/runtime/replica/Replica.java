@@ -100,6 +100,13 @@ public final class Replica implements SnapshotOwner {
 
     private boolean closed;
 
+    // The latest reading of both clocks.
+    private long clockNanos;
+    private long clockWallMillis;
+
+    /** Whether a batch of proposals is being offered. Its steps share one reading of the clocks. */
+    private boolean offering;
+
     final ReplicaMemory memory;
     final AppendThrottle throttle;
 
@@ -355,8 +362,11 @@ public final class Replica implements SnapshotOwner {
     public void step(Event event) {
         if (!closed) {
             try {
-                long now = host.clock().nanoTime();
-                long wallMillis = host.clock().wallMillis();
+                if (!offering) {
+                    readClocks();
+                }
+                long now = clockNanos;
+                long wallMillis = clockWallMillis;
                 long logMillis = logTime.advance(now, wallMillis);
                 if (wakeNanos() <= now
                         || (event instanceof Event.Received received
@@ -380,6 +390,11 @@ public final class Replica implements SnapshotOwner {
             quiescence.update();
             turn.schedule();
         }
+    }
+
+    private void readClocks() {
+        clockNanos = host.clock().nanoTime();
+        clockWallMillis = host.clock().wallMillis();
     }
 
     private List<Event.SlowLink> slowLinks(long now) {
@@ -413,7 +428,8 @@ public final class Replica implements SnapshotOwner {
                                 + " stopped after an internal error: "
                                 + Throwables.text(bug)
                                 + ". Acknowledged writes are safe. Please report this with the log output.");
-        core.step(host.clock().nanoTime(), host.clock().wallMillis(), new Event.Failed(fault));
+        readClocks();
+        core.step(clockNanos, clockWallMillis, new Event.Failed(fault));
         log().error(LOG, "Group {} on {} stopped after an internal error", group, core.self(), bug);
     }
 
@@ -476,8 +492,9 @@ public final class Replica implements SnapshotOwner {
 
     /** Reads both clocks together, or the time spent in this turn would count as an offset. */
     private void followLogTime() {
-        long now = host.clock().nanoTime();
-        long wallMillis = host.clock().wallMillis();
+        readClocks();
+        long now = clockNanos;
+        long wallMillis = clockWallMillis;
         long logMillis = logTime.advance(now, wallMillis);
         logTime.askLeaderIfDue(now);
         clockWarning.measured(now, logMillis - wallMillis);
@@ -537,7 +554,12 @@ public final class Replica implements SnapshotOwner {
         }
         proposals.resume(now);
         if (now >= proposals.holdUntilNanos()) {
-            gate.offer(now);
+            offering = true;
+            try {
+                gate.offer(now);
+            } finally {
+                offering = false;
+            }
         }
         if (effects.role() != Role.LEADER) {
             long timeout = options.electionTimeout().toNanos() / 2;

@@ -17,7 +17,7 @@ public final class Proposal {
             AtomicReferenceFieldUpdater.newUpdater(Proposal.class, PendingBytes.class, "countedIn");
 
     /** The counter that includes this proposal's weight, until either thread releases it. */
-    volatile @Nullable PendingBytes countedIn;
+    private volatile @Nullable PendingBytes countedIn;
 
     /** Changes with each attempt, so that a late reply cannot match a later attempt. */
     long id;
@@ -90,6 +90,11 @@ public final class Proposal {
     public void applied(long index, Payload result) {
         releaseBytes();
         completion.done(index, result);
+    }
+
+    /** Needs no fence, because another thread gets the proposal only through a queue. */
+    void countIn(PendingBytes counter) {
+        COUNTED_IN.lazySet(this, counter);
     }
 
     /** Subtracts the weight from the pending bytes, once. Thread-safe. */

@@ -109,7 +109,7 @@ public final class Proposals {
     /** Queues a local proposal. */
     public void add(Proposal proposal) {
         proposal.sequence = order.nextSequence();
-        proposal.countedIn = pendingBytes;
+        proposal.countIn(pendingBytes);
         unfinished.add(proposal);
         if (!proposal.relayed
                 && proposal.kind != EntryKind.SESSION
