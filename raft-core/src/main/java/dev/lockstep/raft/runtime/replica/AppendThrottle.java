@@ -25,7 +25,12 @@ final class AppendThrottle {
     private @Nullable Dropped dropped;
 
     private record Dropped(
-            ReplicaId leader, long term, LogPosition previous, LogPosition last, long bytes) {}
+            ReplicaId leader,
+            long term,
+            LogPosition previous,
+            LogPosition last,
+            long commit,
+            long bytes) {}
 
     AppendThrottle(RaftCore core, ReplicaMemory memory) {
         this.core = core;
@@ -54,7 +59,12 @@ final class AppendThrottle {
                 memory.mayReceive(bytes)
                         ? null
                         : new Dropped(
-                                from, append.term(), append.previous(), last.position(), bytes);
+                                from,
+                                append.term(),
+                                append.previous(),
+                                last.position(),
+                                append.commit(),
+                                bytes);
         return dropped != null;
     }
 
@@ -83,6 +93,7 @@ final class AppendThrottle {
 
     private static Event emptyAppend(Dropped missing, LogPosition after) {
         return new Event.Received(
-                missing.leader(), new AppendEntries(missing.term(), after, List.of(), 0));
+                missing.leader(),
+                new AppendEntries(missing.term(), after, List.of(), missing.commit()));
     }
 }
