@@ -130,7 +130,7 @@ class ConcurrentQueriesTest {
     }
 
     @Test
-    void groupsWaitWhenAllThreadsOfTheHostAreBusy() {
+    void groupGetsOneSpareThreadWhenTheSharedOnesAreBusy() {
         List<RaftGroup> groups = new ArrayList<>(List.of(simulate(1)));
         for (int i = 0; i < 4; i++) {
             groups.add(cluster.open("group" + i, Sum::new).onLeader());
@@ -139,7 +139,7 @@ class ConcurrentQueriesTest {
         groups.forEach(group -> reads.addAll(reads(group, THREADS_PER_GROUP, "PT2S")));
         cluster.pass(Duration.ofSeconds(1));
 
-        assertThat(started).hasValue(16);
+        assertThat(started).hasValue(4 * THREADS_PER_GROUP + 1);
         assertThat(reads).hasSize(20).allMatch(read -> read.join().asLong() == 0);
     }
 

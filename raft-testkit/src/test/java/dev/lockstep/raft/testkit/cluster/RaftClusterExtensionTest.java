@@ -153,7 +153,7 @@ class RaftClusterExtensionTest {
             throw new IllegalStateException("real");
         }
 
-        @RaftClusterTest(simulated = true)
+        @RaftClusterTest(nodes = 1, simulated = true)
         void simulated(RaftCluster cluster) {
             cluster.open("sum", Sum::new).leader();
             throw new IllegalStateException("simulated");
