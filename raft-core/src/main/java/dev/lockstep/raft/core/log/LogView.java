@@ -6,7 +6,6 @@ import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -278,6 +277,7 @@ public final class LogView {
 
     /** Returns the size of a range of cached entries, both ends included. */
     long bytes(long from, long to) {
+        assert caches(to) : to + " is outside the cached range " + cacheFrom + ".." + lastIndex;
         return bytesUpTo[slot(to)] - bytesUpTo[slot(from)] + cached(from).weightBytes();
     }
 
@@ -293,16 +293,22 @@ public final class LogView {
      */
     public List<Entry> cached(long from, long to, long maxBytes) {
         long end = from;
-        long bytes = cached(from).weightBytes();
-        while (end < to && bytes + cached(end + 1).weightBytes() <= maxBytes) {
-            end++;
-            bytes += cached(end).weightBytes();
+        long highest = to;
+        for (long probe = to; end < highest; probe = (end + highest + 1) / 2) {
+            if (bytes(from, probe) <= maxBytes) {
+                end = probe;
+            } else {
+                highest = probe - 1;
+            }
         }
-        List<Entry> entries = new ArrayList<>((int) (end - from + 1));
-        for (long i = from; i <= end; i++) {
-            entries.add(cached(i));
+        if (end == from) {
+            return List.of(cached(from));
         }
-        return entries;
+        Entry[] entries = new Entry[(int) (end - from + 1)];
+        int beforeWrap = Math.min(entries.length, ring.length - slot(from));
+        System.arraycopy(ring, slot(from), entries, 0, beforeWrap);
+        System.arraycopy(ring, 0, entries, beforeWrap, entries.length - beforeWrap);
+        return Arrays.asList(entries);
     }
 
     /** Evicts the oldest entries up to an index while the cache exceeds the limit. */

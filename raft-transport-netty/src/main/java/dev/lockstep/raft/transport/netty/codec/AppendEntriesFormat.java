@@ -18,7 +18,6 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
     private static final int ENTRIES = 5;
     private static final int ENTRIES_TAG = ENTRIES << 3 | WIRETYPE_LENGTH_DELIMITED;
 
-    private final FieldSizer entrySize = new FieldSizer();
     private final FieldReader entryFields =
             new FieldReader(
                     WIRETYPE_VARINT,
@@ -36,15 +35,29 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
         List<Entry> entries = message.entries();
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
-            entrySize.reset();
-            writeEntry(entry, entrySize);
-            out.nested(ENTRIES, Math.toIntExact(entrySize.size()));
+            int size = sizeOf(entry);
+            out.nested(ENTRIES, size);
             if (out instanceof FieldSizer sizer) {
-                sizer.add(entrySize);
+                sizer.add(size);
             } else {
                 writeEntry(entry, out);
             }
         }
+    }
+
+    /** Returns the size of the fields of {@link #writeEntry}. Every append measures them twice. */
+    private static int sizeOf(Entry entry) {
+        int payloadBytes = entry.payload().size();
+        return sizeOf(entry.term())
+                + sizeOf(entry.index())
+                + sizeOf(entry.kind().code())
+                + sizeOf(entry.timestampMillis())
+                + sizeOf(payloadBytes)
+                + payloadBytes;
+    }
+
+    private static int sizeOf(long number) {
+        return number == 0 ? 0 : 1 + FieldSizer.ofVarint(number);
     }
 
     static void writeEntry(Entry entry, FieldSink out) {

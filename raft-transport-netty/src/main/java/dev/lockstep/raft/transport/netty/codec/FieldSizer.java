@@ -47,8 +47,8 @@ final class FieldSizer implements FieldSink {
     }
 
     /** Adds fields that were already measured. */
-    void add(FieldSizer measured) {
-        size += measured.size;
+    void add(int measuredBytes) {
+        size += measuredBytes;
     }
 
     static int ofTag(int field) {
