@@ -163,7 +163,7 @@ final class BackupCommand implements Callable<Integer> {
         output.warn(
                 "warning: kept "
                         + Output.count(set.kept().size(), "backup")
-                        + " of an earlier run, without the writes made since; use a new directory to save everything anew");
+                        + " of an earlier run, without the writes made since; use a new directory to save everything again");
     }
 
     private boolean isSameCluster(Cluster cluster, BackupSet set, GroupBatch batch) {
