@@ -9,9 +9,11 @@ import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.SessionExpired;
+import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,6 +99,18 @@ final class Call {
                                     MIN_BACKOFF_NANOS << MAX_DOUBLINGS));
         }
         return nanos + ThreadLocalRandom.current().nextLong(nanos / 2);
+    }
+
+    /**
+     * Returns whether a command that a host has rejected as overloaded should fail instead of being
+     * sent again. An attempt in the last quarter of the timeout is likely to be in flight at the
+     * deadline, which would turn a definite rejection into an unknown outcome.
+     */
+    boolean isTooLateToRetry(Duration timeout, LongSupplier nanoTime) {
+        return lastFailure instanceof Overloaded
+                && isProposal()
+                && !mayHaveRun
+                && nanoTime.getAsLong() - startNanos > timeout.toNanos() / 4 * 3;
     }
 
     /** Converts the failure of the last attempt into that of the whole call. */

@@ -121,6 +121,8 @@ final class GroupCalls implements Router.Listener {
                                     + " bytes exceeds the host's limit of "
                                     + target.maxRequestBytes()
                                     + " bytes (maxRequestBytes)"));
+        } else if (call.isTooLateToRetry(client.settings().timeout(), System::nanoTime)) {
+            fail(call, Objects.requireNonNull(call.lastFailure));
         } else if (!call.isProposal()) {
             send(call, call.request, target);
         } else if (proposals.isOvertaken(call)) {
