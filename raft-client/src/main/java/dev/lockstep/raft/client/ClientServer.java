@@ -2,6 +2,7 @@ package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -11,6 +12,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +69,7 @@ public final class ClientServer implements AutoCloseable {
         private int maxBytesPerClient = 32 << 20;
         private int maxRequestBytes = 4 << 20;
         private Duration handshakeTimeout = Duration.ofSeconds(10);
+        private BooleanSupplier hasSpareDescriptor = FileDescriptors::admitConnection;
 
         private Builder() {}
 
@@ -173,6 +176,12 @@ public final class ClientServer implements AutoCloseable {
             return this;
         }
 
+        /** Replaces the check of the process's file descriptors, which a test cannot use up. */
+        Builder hasSpareDescriptor(BooleanSupplier check) {
+            hasSpareDescriptor = check;
+            return this;
+        }
+
         /**
          * Starts serving a host's groups, including those opened later.
          *
@@ -200,7 +209,8 @@ public final class ClientServer implements AutoCloseable {
                                     maxSessionsPerClient,
                                     maxBytesPerClient,
                                     maxRequestBytes,
-                                    handshakeTimeout));
+                                    handshakeTimeout),
+                            hasSpareDescriptor);
             try {
                 int port = runtime.listen(bind);
                 Address address = named.port() == 0 ? new Address(named.host(), port) : named;

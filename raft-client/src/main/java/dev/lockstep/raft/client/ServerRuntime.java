@@ -4,7 +4,6 @@ import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.node.RaftHost;
-import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,6 +42,7 @@ final class ServerRuntime {
     private final RaftHost host;
     private final ServerSecurity security;
     private final ClientQuota.Limits limits;
+    private final BooleanSupplier hasSpareDescriptor;
     private final NetworkLoop loop;
     private final PartialFrames partialFrames;
     private final Set<ServerConnection> connections = new HashSet<>();
@@ -51,10 +52,15 @@ final class ServerRuntime {
     private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
     private volatile @Nullable Channel listener;
 
-    ServerRuntime(RaftHost host, ServerSecurity security, ClientQuota.Limits limits) {
+    ServerRuntime(
+            RaftHost host,
+            ServerSecurity security,
+            ClientQuota.Limits limits,
+            BooleanSupplier hasSpareDescriptor) {
         this.host = host;
         this.security = security;
         this.limits = limits;
+        this.hasSpareDescriptor = hasSpareDescriptor;
         partialFrames = new PartialFrames(host.memory());
         loop = new NetworkLoop("lockstep-client-server-" + host.identity().node(), security.tls());
     }
@@ -125,7 +131,7 @@ final class ServerRuntime {
             var unused = channel.close();
             return;
         }
-        if (!FileDescriptors.admitConnection()) {
+        if (!hasSpareDescriptor.getAsBoolean()) {
             warn(
                     "refused client "
                             + remote

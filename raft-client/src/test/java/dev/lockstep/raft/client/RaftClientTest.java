@@ -20,11 +20,14 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -49,6 +52,39 @@ class RaftClientTest {
     private String start(ClientServer.Builder server) throws IOException {
         cluster.start("n1");
         return cluster.serve("n1", server);
+    }
+
+    @Test
+    void refusesNewClientsUntilDescriptorsBeyondTheReserveAreFree() throws Exception {
+        AtomicBoolean spare = new AtomicBoolean(true);
+        AtomicInteger accepted = new AtomicInteger();
+        String address =
+                start(
+                        ClientServer.builder()
+                                .hasSpareDescriptor(
+                                        () -> {
+                                            accepted.incrementAndGet();
+                                            return spare.get();
+                                        }));
+        GroupClient connected = cluster.remote(seeded(address));
+        connected.propose(X).get();
+
+        spare.set(false);
+        try (Socket refused =
+                new Socket(InetAddress.getLoopbackAddress(), Address.parse(address).port())) {
+            refused.setSoTimeout(30_000);
+            assertThat(refused.getInputStream().read())
+                    .as("closed without a greeting")
+                    .isEqualTo(-1);
+        }
+        int before = accepted.get();
+        var waiting = cluster.remote(seeded(address)).propose(X);
+        until(() -> accepted.get() >= before + 2);
+        assertThat(connected.propose(X).get()).isEqualTo(Payload.of(2));
+        assertThat(waiting).isNotDone();
+
+        spare.set(true);
+        assertThat(waiting.get()).isEqualTo(Payload.of(3));
     }
 
     @Test
