@@ -22,13 +22,22 @@ final class HostProcess {
     private final String node;
     private final Path log;
     private final ProcessBuilder command;
+    private final Runnable changed;
     private final Semaphore finishedSteps = new Semaphore(0);
     private int requestedSteps;
     private volatile boolean outOfMemory;
     private Process process;
     private Thread reader;
 
-    HostProcess(HeapPlan plan, String node, Path root, String peers, String clientAddress) {
+    /** {@code changed} runs when the host finishes a step, runs out of memory or exits. */
+    HostProcess(
+            HeapPlan plan,
+            String node,
+            Path root,
+            String peers,
+            String clientAddress,
+            Runnable changed) {
+        this.changed = changed;
         this.node = node;
         log = root.resolve(node + ".log");
         command =
@@ -60,6 +69,7 @@ final class HostProcess {
         requestedSteps = 0;
         Process started = command.start();
         process = started;
+        var unused = started.onExit().thenRun(changed);
         reader = new Thread(() -> copyOutput(started), node + "-output");
         reader.start();
     }
@@ -75,8 +85,10 @@ final class HostProcess {
                 out.flush();
                 if (line.equals(SmallHeapHost.DONE)) {
                     finishedSteps.release();
+                    changed.run();
                 } else if (OUT_OF_MEMORY.matcher(line).find()) {
                     outOfMemory = true;
+                    changed.run();
                 }
             }
         } catch (IOException ignored) {

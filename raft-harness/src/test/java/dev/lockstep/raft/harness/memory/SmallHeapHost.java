@@ -5,7 +5,9 @@ import dev.lockstep.raft.harness.memory.HeapPlan.Slow;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -22,13 +24,13 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -55,6 +57,8 @@ final class SmallHeapHost implements RaftListener {
     private final List<RaftGroup> groups = new ArrayList<>();
     private final GreedyClient client;
     private final AtomicInteger installedSnapshots = new AtomicInteger();
+    private final Executor retries = Executors.newSingleThreadExecutor();
+    private final AtomicReference<String> lastRetry = new AtomicReference<>();
     private volatile boolean slow;
 
     /** Takes the seed, the node, its directory, the peers and the address for clients. */
@@ -99,7 +103,7 @@ final class SmallHeapHost implements RaftListener {
         return slow && plan.slow() == component;
     }
 
-    private void serve(String clientAddress) throws IOException, InterruptedException {
+    private void serve(String clientAddress) throws IOException {
         Future<?> unused =
                 Executors.newSingleThreadScheduledExecutor()
                         .scheduleWithFixedDelay(this::printUse, 0, 500, TimeUnit.MILLISECONDS);
@@ -133,36 +137,35 @@ final class SmallHeapHost implements RaftListener {
         CompletableFuture<Long> unused = group.snapshot();
     }
 
-    /** Also reads locally after each write, which shows that this replica has caught up. */
-    private void writeToEveryGroup() throws InterruptedException {
-        List<RaftGroup> remaining = groups;
-        while (!remaining.isEmpty()) {
-            Queue<RaftGroup> failed = new ConcurrentLinkedQueue<>();
-            remaining.stream()
-                    .map(group -> write(group, failed))
-                    .toList()
-                    .forEach(CompletableFuture::join);
-            remaining = List.copyOf(failed);
-            if (!remaining.isEmpty()) {
-                Thread.sleep(100);
-            }
-        }
+    private void writeToEveryGroup() {
+        groups.stream().map(this::write).toList().forEach(CompletableFuture::join);
     }
 
-    private static CompletableFuture<?> write(RaftGroup group, Queue<RaftGroup> failed) {
+    /** Also reads locally after the write, which shows that this replica has caught up. */
+    private CompletableFuture<Payload> write(RaftGroup group) {
         return group.propose(Payload.EMPTY)
                 .thenCompose(written -> group.read(Payload.EMPTY))
-                .exceptionally(
-                        error -> {
-                            if (failed.isEmpty()) {
-                                System.out.println("retrying " + group.status() + ": " + error);
-                            }
-                            failed.add(group);
-                            return Payload.EMPTY;
-                        });
+                .exceptionallyCompose(error -> retryWrite(group, error));
+    }
+
+    private CompletableFuture<Payload> retryWrite(RaftGroup group, Throwable error) {
+        lastRetry.set(group.status() + ": " + error);
+        long backoffNanos =
+                RaftException.in(error) instanceof Overloaded overloaded
+                        ? overloaded.retryAfter().toNanos()
+                        : 0;
+        return group.awaitLeader()
+                .thenComposeAsync(
+                        leader -> write(group),
+                        CompletableFuture.delayedExecutor(
+                                backoffNanos, TimeUnit.NANOSECONDS, retries));
     }
 
     private void printUse() {
+        String retry = lastRetry.getAndSet(null);
+        if (retry != null) {
+            System.out.println("retrying " + retry);
+        }
         Runtime jvm = Runtime.getRuntime();
         StringBuilder line = new StringBuilder(LocalTime.now(ZoneId.systemDefault()).toString());
         line.append(" KiB: heap ").append((jvm.totalMemory() - jvm.freeMemory()) >> 10);

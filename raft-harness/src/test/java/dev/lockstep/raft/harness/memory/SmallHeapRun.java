@@ -13,6 +13,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
@@ -29,6 +31,7 @@ final class SmallHeapRun {
     private final List<HostProcess> hosts = new ArrayList<>();
     private final List<SlowLink> links = new ArrayList<>();
     private final List<String> clientAddresses = new ArrayList<>();
+    private final Semaphore changes = new Semaphore(0);
     private final long startNanos = System.nanoTime();
     private volatile boolean flooding;
     private String phase = "startup";
@@ -87,7 +90,13 @@ final class SmallHeapRun {
                 peers.add("n" + to + "=127.0.0.1:" + port);
             }
             hosts.add(
-                    new HostProcess(plan, "n" + i, root, peers.toString(), clientAddresses.get(i)));
+                    new HostProcess(
+                            plan,
+                            "n" + i,
+                            root,
+                            peers.toString(),
+                            clientAddresses.get(i),
+                            changes::release));
         }
     }
 
@@ -162,24 +171,22 @@ final class SmallHeapRun {
     }
 
     private void keepRunning() throws InterruptedException {
-        long start = System.nanoTime();
-        while (System.nanoTime() - start < phaseTime.toNanos()) {
-            checkHosts();
-        }
+        checkHostsUntil(() -> false, phaseTime);
     }
 
     private void await(BooleanSupplier done) throws InterruptedException {
-        long start = System.nanoTime();
-        while (!done.getAsBoolean()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new AssertionError("no progress within " + PATIENCE.toSeconds() + " s");
-            }
-            checkHosts();
+        checkHostsUntil(done, PATIENCE);
+        if (!done.getAsBoolean()) {
+            throw new AssertionError("no progress within " + PATIENCE.toSeconds() + " s");
         }
     }
 
-    private void checkHosts() throws InterruptedException {
-        Thread.sleep(50);
+    private void checkHostsUntil(BooleanSupplier done, Duration limit) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + limit.toNanos();
+        while (!done.getAsBoolean()
+                && changes.tryAcquire(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+            hosts.forEach(HostProcess::check);
+        }
         hosts.forEach(HostProcess::check);
     }
 }
