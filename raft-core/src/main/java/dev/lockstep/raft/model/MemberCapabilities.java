@@ -1,5 +1,7 @@
 package dev.lockstep.raft.model;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What all members of a group can do, as far as one host knows. Use it to decide what to propose,
  * and never in a state machine: replicas get different results.
@@ -8,13 +10,20 @@ package dev.lockstep.raft.model;
  *     member predates feature levels or is not connected, or if the configuration is not known to
  *     be committed. Application versions are independent of it
  * @param memoryBytes the smallest known memory budget of this host and the members that hold state
+ * @param smallestMember a host with that budget, or null if no other is known to have more
  */
-public record MemberCapabilities(int featureLevel, long memoryBytes) {
+public record MemberCapabilities(
+        int featureLevel, long memoryBytes, @Nullable NodeId smallestMember) {
     /** The level that adds the quotas of session results and of coordination groups. */
     public static final int QUOTAS = 1;
 
     /** The level of this version. It rises with each log entry that older versions cannot apply. */
     public static final int CURRENT_LEVEL = QUOTAS;
+
+    /** Describes members whose known budgets are equal. */
+    public MemberCapabilities(int featureLevel, long memoryBytes) {
+        this(featureLevel, memoryBytes, null);
+    }
 
     /** Returns whether every member can apply the entries that a feature level added. */
     public boolean supports(int level) {

@@ -115,17 +115,23 @@ public final class AttributeExchange {
             return new MemberCapabilities(0, memoryBytes);
         }
         int level = members.committed() ? library.featureLevel() : 0;
+        NodeId smallest = self.node();
+        long largestBytes = memoryBytes;
         for (ReplicaId member : members.membership().replicas()) {
             if (!member.node().equals(self.node())) {
                 Peer peer = peers.get(member.node());
                 LibraryAttributes theirs = peer == null ? LibraryAttributes.UNKNOWN : peer.library;
                 level = Math.min(level, theirs.featureLevel());
-                if (!member.isWitness()) {
-                    memoryBytes = Math.min(memoryBytes, theirs.memoryBytes());
+                long bytes = theirs.memoryBytes();
+                if (!member.isWitness() && bytes != LibraryAttributes.UNKNOWN.memoryBytes()) {
+                    smallest = bytes < memoryBytes ? member.node() : smallest;
+                    memoryBytes = Math.min(memoryBytes, bytes);
+                    largestBytes = Math.max(largestBytes, bytes);
                 }
             }
         }
-        return new MemberCapabilities(level, memoryBytes);
+        return new MemberCapabilities(
+                level, memoryBytes, memoryBytes < largestBytes ? smallest : null);
     }
 
     private void announce() {

@@ -23,6 +23,7 @@ public final class QuotaKeeper {
     private final Quota quota;
     private boolean inFlight;
     private long checks;
+    private long warnedBudgetBytes;
 
     public QuotaKeeper(Connection connection, RaftGroup group, Quota quota) {
         this.connection = connection;
@@ -53,11 +54,29 @@ public final class QuotaKeeper {
                     group.id(),
                     current,
                     wanted);
+            if (wanted != 0 && (current == 0 || wanted < current)) {
+                warnOfSmallestMember(members, wanted);
+            }
             propose(Quota.set(wanted));
         } else if (++checks % CHECKS_PER_EVICTION == 0 && current == 0 && areLimitersNearlyFull()) {
             // Only commands drop refilled buckets, and the local check may refuse them all.
             propose(LeaseTable.renew(List.of()));
         }
+    }
+
+    private void warnOfSmallestMember(MemberCapabilities members, long quotaBytes) {
+        if (members.smallestMember() == null || members.memoryBytes() == warnedBudgetBytes) {
+            return;
+        }
+        warnedBudgetBytes = members.memoryBytes();
+        LOG.warn(
+                "Member {} has a smaller memory budget ({} bytes) than others, which lowers the quota "
+                        + "of group {} to {} bytes. Data is kept, but growth above the quota is "
+                        + "refused. Raise memory-bytes or the heap on that member",
+                members.smallestMember(),
+                members.memoryBytes(),
+                group.id(),
+                quotaBytes);
     }
 
     private static boolean isReplaying(GroupStatus status) {

@@ -41,6 +41,7 @@ public enum QuotaPool {
                 + growthBytes
                 + " more; nothing was done. "
                 + remedy
-                + ", or raise the memory budget (memory-bytes) of the smallest member";
+                + ", or raise memory-bytes: the quota derives from the smallest memory budget among"
+                + " the members, which 'lockstep status' shows under MEMORY";
     }
 }

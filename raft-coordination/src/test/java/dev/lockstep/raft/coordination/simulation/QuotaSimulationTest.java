@@ -3,8 +3,13 @@ package dev.lockstep.raft.coordination.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.client.QuotaKeeper;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.NodeId;
@@ -30,6 +35,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class QuotaSimulationTest {
     private static final List<NodeId> NODES =
@@ -120,7 +126,8 @@ class QuotaSimulationTest {
                             }
                         })
                 .hasCauseInstanceOf(NotDone.class)
-                .hasMessageContaining("quota for maps and atomic longs is 1048576 bytes");
+                .hasMessageContaining("quota for maps and atomic longs is 1048576 bytes")
+                .hasMessageContaining("smallest memory budget among the members");
         pass(1000);
         assertThat(members.get(N1).quotas().get("data").usedBytes())
                 .isBetween(MIB - 40_000, MIB + 40_000);
@@ -144,6 +151,34 @@ class QuotaSimulationTest {
         open(N3, 16 * MIB);
         pass(10_000);
         commit(put("after the smallest member has grown", 256 << 10));
+    }
+
+    @Test
+    void warningNamesTheMemberThatRestartsWithASmallerBudget() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(QuotaKeeper.class);
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.WARN);
+        try {
+            for (NodeId node : NODES) {
+                open(node, 4 * MIB);
+            }
+            pass(5000);
+            fillAndCheck();
+            assertThat(logged.list).as("warnings with equal budgets").isEmpty();
+            kill(N3);
+            open(N3, 2 * MIB);
+            pass(10_000);
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(logged);
+        }
+        assertThat(logged.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .singleElement()
+                .asString()
+                .contains("Member n3 ", "(2097152 bytes)", "to 524288 bytes");
     }
 
     @Test

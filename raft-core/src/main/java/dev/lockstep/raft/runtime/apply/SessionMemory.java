@@ -120,9 +120,13 @@ public final class SessionMemory {
             return new QuotaUse(ownUsedBytes, quotaBytes);
         }
 
+        /** Returns the capabilities from which the group's quota derives. */
+        public MemberCapabilities members(@Nullable Configuration configuration) {
+            return members.apply(configuration);
+        }
+
         /** Returns the quota that the group should have, or 0 for none. */
-        public long wantedQuotaBytes(@Nullable Configuration configuration) {
-            MemberCapabilities all = members.apply(configuration);
+        public long wantedQuotaBytes(MemberCapabilities all) {
             long totalBytes = all.memoryBytes() / 4;
             // Rounded up to a power of two, so that the quotas seldom change.
             int shares = Integer.highestOneBit(Math.max(1, 2 * groupsWithSessions.get() - 1));

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
@@ -32,6 +33,7 @@ public final class SessionQuota {
     private long pausedUntilNanos = Long.MIN_VALUE;
     private long raiseAtNanos = NEVER;
     private long proposedBytes;
+    private long warnedBudgetBytes;
 
     private SessionQuota(Replica replica, SessionMemory memory) {
         this.replica = replica;
@@ -59,7 +61,8 @@ public final class SessionQuota {
         nextCheckNanos = nowNanos + CHECK_NANOS;
         checkedBytes = usedBytes;
         long current = share.use().quotaBytes();
-        long wanted = share.wantedQuotaBytes(replica.view.configuration());
+        MemberCapabilities members = share.members(replica.view.configuration());
+        long wanted = share.wantedQuotaBytes(members);
         boolean raises = current != 0 && wanted > current;
         raiseAtNanos = raises ? Math.min(raiseAtNanos, nowNanos + RAISE_DELAY_NANOS) : NEVER;
         if (wanted == 0
@@ -70,7 +73,28 @@ public final class SessionQuota {
         }
         proposedBytes = wanted;
         pausedUntilNanos = nowNanos + PAUSE_NANOS;
+        if (!raises) {
+            warnOfSmallestMember(members, wanted);
+        }
         replica.post(() -> propose(wanted, current == 0));
+    }
+
+    /** Warns once per budget, because the quota also falls when more groups have sessions. */
+    private void warnOfSmallestMember(MemberCapabilities members, long quotaBytes) {
+        if (members.smallestMember() == null || members.memoryBytes() == warnedBudgetBytes) {
+            return;
+        }
+        warnedBudgetBytes = members.memoryBytes();
+        replica.log()
+                .warn(
+                        LOG,
+                        "Member {} has a smaller memory budget ({} bytes) than others, which lowers the session "
+                                + "quota of group {} to {} bytes. Results are kept, but session commands are "
+                                + "refused above the quota. Raise memory-bytes or the heap on that member",
+                        members.smallestMember(),
+                        members.memoryBytes(),
+                        replica.group,
+                        quotaBytes);
     }
 
     /** Runs on the core loop. */

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * outcome, a rejection does not prove that the command never ran.
  */
 public final class SessionCompletion implements Completion {
+    private static final String WHERE_TO_SEE_BUDGETS =
+            ". 'lockstep status' shows each member's budget under MEMORY";
+
     private final Completion next;
     private final GroupId group;
 
@@ -64,7 +67,8 @@ public final class SessionCompletion implements Completion {
                             NotDone.Reason.SESSION_FULL,
                             "the limit on retained results was reached for this "
                                     + "session (maxSessionAnswers) or for the group (its quota, a share of the smallest memory budget), "
-                                    + "because clients are still waiting for older results");
+                                    + "because clients are still waiting for older results"
+                                    + WHERE_TO_SEE_BUDGETS);
             case FORGOTTEN ->
                     next.unknown(
                             new OutcomeUnknown(
@@ -77,8 +81,9 @@ public final class SessionCompletion implements Completion {
                             "group "
                                     + group
                                     + " has reached its limit on sessions (maxSessions) or "
-                                    + "their quota of memory: close some sessions, or wait "
-                                    + "for idle ones to expire");
+                                    + "their quota, a share of the smallest memory budget: close some sessions, or wait "
+                                    + "for idle ones to expire"
+                                    + WHERE_TO_SEE_BUDGETS);
             case MALFORMED ->
                     didNotRun(
                             NotDone.Reason.REFUSED,

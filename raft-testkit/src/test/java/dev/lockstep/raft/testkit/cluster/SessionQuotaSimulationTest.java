@@ -2,6 +2,10 @@ package dev.lockstep.raft.testkit.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -36,6 +40,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 class SessionQuotaSimulationTest {
     private static final List<NodeId> NODES =
@@ -177,10 +182,10 @@ class SessionQuotaSimulationTest {
         RaftGroup group = openAll(1);
         pass(1000);
         assertThat(group.capabilities())
-                .isEqualTo(new MemberCapabilities(MemberCapabilities.CURRENT_LEVEL, 4 * MIB));
+                .isEqualTo(new MemberCapabilities(MemberCapabilities.CURRENT_LEVEL, 4 * MIB, N3));
         kill(N3);
         pass(10_000);
-        assertThat(group.capabilities()).isEqualTo(new MemberCapabilities(0, 4 * MIB));
+        assertThat(group.capabilities()).isEqualTo(new MemberCapabilities(0, 4 * MIB, N3));
         SessionId session = await(group.openSession()).id();
         for (int sequence = 1; sequence <= 60; sequence++) {
             assertThat(hoard(group, session, sequence, 256 << 10)).isNull();
@@ -196,6 +201,33 @@ class SessionQuotaSimulationTest {
         assertThat(groups.get(N3).get(0).status().fault()).isNull();
         assertThat(groups.get(N3).get(0).sessionQuota()).isEqualTo(group.sessionQuota());
         assertThat(group.sessionQuota().quotaBytes()).isEqualTo(MIB);
+    }
+
+    @Test
+    void warningNamesTheMemberThatLowersTheQuota() throws IOException {
+        Logger logger =
+                (Logger) LoggerFactory.getLogger("dev.lockstep.raft.runtime.replica.SessionQuota");
+        ListAppender<ILoggingEvent> logged = new ListAppender<>();
+        logged.start();
+        logger.addAppender(logged);
+        logger.setLevel(Level.WARN);
+        try {
+            RaftGroup group = openAll(1);
+            SessionId session = await(group.openSession()).id();
+            Throwable failure = null;
+            for (int sequence = 1; failure == null && sequence < 50; sequence++) {
+                failure = hoard(group, session, sequence, 64 << 10);
+            }
+            assertThat(failure).hasMessageContaining("'lockstep status' shows");
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(logged);
+        }
+        assertThat(logged.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .singleElement()
+                .asString()
+                .contains("Member n3 ", "(4194304 bytes)", "group g0 to 1048576 bytes");
     }
 
     @Test
