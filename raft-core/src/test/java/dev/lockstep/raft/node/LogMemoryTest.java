@@ -174,6 +174,46 @@ class LogMemoryTest {
     }
 
     @Test
+    void smallCommandsReplayAndApplyWhileStuckStateMachinesHoldAllApplyMemory() throws Exception {
+        Payload ordinary = Payload.wrap(new byte[10_000]);
+        RaftHost first = cluster.startAlone("n1");
+        RaftGroup before = first.open("sum", new Counter());
+        for (int i = 0; i < 20; i++) {
+            get(before.propose(ordinary));
+        }
+        for (int i = 0; i < 3; i++) {
+            get(first.open("stuck" + i, new Counter()).propose(Payload.wrap(new byte[1_000_000])));
+        }
+        cluster.stop("n1");
+        RaftHost host = cluster.stallingAfter(Duration.ofMillis(200)).startAlone("n1");
+        CountDownLatch entered = new CountDownLatch(3);
+        for (int i = 0; i < 3; i++) {
+            Counter machine =
+                    new Counter() {
+                        @Override
+                        public Payload apply(Command command) {
+                            entered.countDown();
+                            hang.here();
+                            return super.apply(command);
+                        }
+                    };
+            RaftGroup unused = host.open("stuck" + i, machine);
+        }
+        entered.await();
+        eventually(() -> host.memory().freeBytes(MemoryUse.APPLY) < 0);
+
+        Counter machine = new Counter();
+        RaftGroup healthy = host.open("sum", machine);
+        get(healthy.awaitReady());
+        assertThat(machine.applied).hasValue(20);
+        assertThat(get(healthy.propose(ordinary)).asLong()).isEqualTo(21);
+
+        CompletableFuture<Payload> large = healthy.propose(LARGE);
+        hang.end();
+        assertThat(get(large).asLong()).isEqualTo(22);
+    }
+
+    @Test
     void groupsWithoutAQuorumDoNotStopAHealthyGroup() throws Exception {
         cluster.startAll(Counter::new);
         String node = cluster.leader();

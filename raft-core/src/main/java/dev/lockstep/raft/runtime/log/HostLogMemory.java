@@ -4,10 +4,14 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The limits on log entries in memory that all core loops of a host share. Thread-safe. */
 public final class HostLogMemory {
+    /** The size of a page of entries when memory is short. */
+    public static final int SMALL_PAGE_BYTES = 16 << 10;
+
     /** The cache keeps the budget divided by this, so that entries in flight are not reloaded. */
     private static final int MIN_CACHE_DIVISOR = 64;
 
@@ -19,6 +23,8 @@ public final class HostLogMemory {
 
     /** The part of {@link MemoryUse#LOG} that replicas other than leaders hold. */
     private final AtomicLong followerBytes = new AtomicLong();
+
+    private final AtomicInteger replicas = new AtomicInteger();
 
     /**
      * Creates the limits.
@@ -47,6 +53,21 @@ public final class HostLogMemory {
 
     private long entryBytes() {
         return budget.usedBytes(MemoryUse.CACHE) + budget.usedBytes(MemoryUse.LOG);
+    }
+
+    /** Counts a replica that opens (1) or closes (-1). */
+    public void addReplicas(int count) {
+        replicas.addAndGet(count);
+    }
+
+    /**
+     * Returns how much of {@link MemoryUse#APPLY} a group may take even if none is free. Entries
+     * cannot be taken back from a stuck state machine, so only an equal share of the reserve that
+     * ignores what others hold keeps a healthy group going.
+     */
+    public long guaranteedApplyBytes() {
+        long share = 2 * GroupAccount.headroomBytes(budget) / Math.max(1, replicas.get());
+        return Math.max(GroupAccount.UNIT_BYTES - 1, Math.min(share, SMALL_PAGE_BYTES));
     }
 
     public void addFollowerBytes(long bytes) {

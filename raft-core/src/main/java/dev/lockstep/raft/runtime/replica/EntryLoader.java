@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.spi.EventLoop;
@@ -23,14 +24,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 
 /**
- * Reads entries that are no longer cached from the log store, on the read loop. A read waits for
- * memory, and its page shrinks when memory is short.
+ * Reads entries that are no longer cached from the log store, on the read loop. A page shrinks when
+ * memory is short, and only an entry larger than the group's guaranteed share waits for memory.
  */
 final class EntryLoader {
     private static final Logger LOG = Loggers.of(EntryLoader.class);
-
-    /** The charge for which a read waits, unless it asks for less. */
-    private static final int MIN_PAGE_BYTES = 16 << 10;
 
     private final GroupId group;
     private final Replica replica;
@@ -43,7 +41,7 @@ final class EntryLoader {
     /** One account for each read in progress. Confined to the core loop. */
     private final List<MemoryBudget.Account> pages = new ArrayList<>(0);
 
-    private boolean closed;
+    private volatile boolean closed;
 
     /** Creates a loader that schedules retries through {@code later}. */
     EntryLoader(
@@ -76,36 +74,56 @@ final class EntryLoader {
         if (!closed) {
             MemoryBudget.Account page = replica.host.budget().account(MemoryUse.APPLY);
             pages.add(page);
-            readWhenFree(effect, termThen, page);
+            boolean unusedGranted = page.tryCharge(smallPageBytes(effect));
+            readLoop.execute(() -> read(effect, termThen, page, false));
         }
     }
 
+    private static int smallPageBytes(Effect.Load effect) {
+        return Math.min(effect.maxBytes(), HostLogMemory.SMALL_PAGE_BYTES);
+    }
+
     private void readWhenFree(Effect.Load effect, long termThen, MemoryBudget.Account page) {
+        page.set(0);
         page.chargeWhenFree(
-                Math.min(effect.maxBytes(), MIN_PAGE_BYTES),
-                () -> readLoop.execute(() -> read(effect, termThen, page)));
+                smallPageBytes(effect),
+                () -> readLoop.execute(() -> read(effect, termThen, page, true)));
     }
 
     /**
      * Reads a page. Its first entry can have any size, so the budget is checked again here, where
      * only one read at a time can exceed it.
+     *
+     * @param large whether an earlier read found that the first entry exceeds the guaranteed share
      */
-    private void read(Effect.Load effect, long termThen, MemoryBudget.Account page) {
+    private void read(Effect.Load effect, long termThen, MemoryBudget.Account page, boolean large) {
+        if (closed) {
+            return;
+        }
         MemoryBudget budget = replica.host.budget();
         long granted = page.bytes();
         long free = budget.freeBytes(MemoryUse.APPLY) + granted;
-        if (free <= 0 || granted == 0) {
-            page.set(0);
-            readWhenFree(effect, termThen, page); // does nothing if the replica has closed
+        boolean exhausted = free <= 0 || granted == 0;
+        if (exhausted && large) {
+            readWhenFree(effect, termThen, page);
             return;
         }
         long headroom = GroupAccount.headroomBytes(budget);
         long share = Math.min((free - headroom) / 2, headroom);
-        int maxBytes = (int) Math.min(effect.maxBytes(), Math.max(granted, share));
+        long limit =
+                exhausted
+                        ? replica.host.logMemory().guaranteedApplyBytes()
+                        : Math.max(granted, share);
+        int maxBytes = (int) Math.min(effect.maxBytes(), limit);
         page.set(maxBytes);
         try {
             List<Entry> entries = store.read(group, effect.from(), maxBytes);
-            page.set(entries.stream().mapToLong(Entry::weightBytes).sum());
+            long bytes = entries.stream().mapToLong(Entry::weightBytes).sum();
+            if (exhausted && bytes > limit) {
+                readWhenFree(effect, termThen, page); // drops the entry, and reads it again later
+                return;
+            }
+            page.set(bytes);
             finish(page, () -> replica.step(new Event.Loaded(effect.from(), entries)));
         } catch (Throwable e) {
             finish(page, () -> notLoaded(effect, termThen, e));

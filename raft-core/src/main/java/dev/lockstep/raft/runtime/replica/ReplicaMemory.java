@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.GroupAccount;
+import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ final class ReplicaMemory {
         this.cached =
                 new EntryCacheLimiter.Account(
                         () -> core.logHeapBytes() - core.pinnedBytes(), core::freeMemory);
+        host.logMemory().addReplicas(1);
     }
 
     /** Returns the account of the entries that cannot be evicted. */
@@ -66,10 +68,14 @@ final class ReplicaMemory {
 
     /**
      * Tells the core how much it may dispatch. A stuck state machine keeps its entries, so one
-     * group never gets more than the headroom, or a single larger entry.
+     * group never gets more than the headroom, or a single larger entry. It always gets its
+     * guaranteed share.
      */
     void beforeDrain() {
         long limit = applying.limitBytes(GroupAccount.headroomBytes(host.budget()));
+        if (limit < HostLogMemory.SMALL_PAGE_BYTES) {
+            limit = Math.max(limit, host.logMemory().guaranteedApplyBytes());
+        }
         core.limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
     }
 
@@ -106,6 +112,9 @@ final class ReplicaMemory {
     }
 
     void close() {
+        if (!closed) {
+            host.logMemory().addReplicas(-1);
+        }
         closed = true;
         if (nextEntry != null) {
             nextEntry.close();
