@@ -27,7 +27,7 @@ public final class BackupStream extends InputStream {
     private final SnapshotId id;
     private final InputStream file;
     private final Consumer<Exception> onCorrupt;
-    private final ByteArrayOutputStream encoded = new ByteArrayOutputStream();
+    private final FrameBuffer encoded = new FrameBuffer();
     private final BackupWriter writer;
     private @Nullable SnapshotReader reader;
     private ByteBuffer ready = ByteBuffer.allocate(0);
@@ -87,8 +87,7 @@ public final class BackupStream extends InputStream {
                 }
                 throw e;
             }
-            ready = ByteBuffer.wrap(encoded.toByteArray());
-            encoded.reset();
+            ready = encoded.take();
         }
         return ready.hasRemaining();
     }
@@ -103,6 +102,7 @@ public final class BackupStream extends InputStream {
             reader.finishAs(header.group(), id);
             writer.finish();
             finished = true;
+            reader = null; // the caller may keep many finished backups
         }
     }
 
@@ -113,6 +113,16 @@ public final class BackupStream extends InputStream {
             file.close();
         } catch (IOException e) {
             LOG.warn("{}: could not close snapshot {} after a backup", header.group(), id, e);
+        }
+    }
+
+    /** Hands over its array instead of keeping it. */
+    private static final class FrameBuffer extends ByteArrayOutputStream {
+        ByteBuffer take() {
+            ByteBuffer frame = ByteBuffer.wrap(buf, 0, count);
+            buf = new byte[0];
+            count = 0;
+            return frame;
         }
     }
 

@@ -36,6 +36,9 @@ final class SnapshotCatalog {
 
     static final int BUFFER_BYTES = 256 << 10;
 
+    /** Small, because a backup of every group may be open at once. Frames bypass the buffer. */
+    private static final int READ_BUFFER_BYTES = 4 << 10;
+
     private final Disk disk;
 
     /**
@@ -167,15 +170,15 @@ final class SnapshotCatalog {
     }
 
     InputStream openToRead(String name) throws IOException {
-        return buffered(disk.openToRead(name));
+        return buffered(disk.openToRead(name), READ_BUFFER_BYTES);
     }
 
     InputStream openToVerify(String name) throws IOException {
-        return buffered(disk.openToProve(name));
+        return buffered(disk.openToProve(name), BUFFER_BYTES);
     }
 
-    private static InputStream buffered(Disk.File file) {
-        return new BufferedInputStream(DiskStreams.reading(file), BUFFER_BYTES);
+    private static InputStream buffered(Disk.File file, int bytes) {
+        return new BufferedInputStream(DiskStreams.reading(file), bytes);
     }
 
     void quarantine(GroupId group) throws IOException {

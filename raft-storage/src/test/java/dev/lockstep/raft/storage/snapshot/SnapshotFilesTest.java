@@ -20,6 +20,7 @@ import dev.lockstep.raft.storage.OpenFilesDisk;
 import dev.lockstep.raft.storage.Samples;
 import dev.lockstep.raft.storage.io.FileNames;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -79,6 +80,19 @@ class SnapshotFilesTest {
             files.receive(GROUP, source.id, at, source.part(at));
         }
         return until < source.id.bytes() ? null : Samples.proven(files, GROUP, source.id);
+    }
+
+    @Test
+    void openSnapshotBuffersLittleSoThatEveryGroupCanHaveABackupOpen() throws IOException {
+        SnapshotId id =
+                files.write(
+                        GROUP,
+                        meta(new LogPosition(1, 1)),
+                        out -> out.section(SnapshotSection.APPLICATION).write(new byte[100_000]));
+        try (InputStream in = files.open(GROUP, id)) {
+            assertThat(in.read()).isNotNegative();
+            assertThat(in.available()).isLessThan(4096);
+        }
     }
 
     @Test
