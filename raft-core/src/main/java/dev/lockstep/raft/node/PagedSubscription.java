@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.DerivedCall;
+import java.lang.ref.Reference;
+import java.lang.ref.SoftReference;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -19,6 +21,9 @@ import org.slf4j.event.Level;
 /**
  * Requests a page, delivers it, and only then requests the next, so that a slow subscriber retains
  * one page at most.
+ *
+ * <p>The pages of many slow subscribers can outlive the replica's buffer and exceed the heap, so a
+ * page is only softly reachable. If it is collected, its remaining events are requested again.
  */
 final class PagedSubscription implements Subscription {
     private static final Logger LOG = Loggers.of(PagedSubscription.class);
@@ -129,30 +134,57 @@ final class PagedSubscription implements Subscription {
             } else if (error != null) {
                 executor.execute(() -> fail(error));
             } else if (page.batches().isEmpty()) {
-                deliver(page); // progress must not wait for a busy executor
+                index = page.throughIndex(); // progress must not wait for a busy executor
+                request();
             } else {
-                executor.execute(() -> deliver(page));
+                executor.execute(
+                        new Delivery(
+                                new SoftReference<>(page),
+                                page.batches().get(0).index(),
+                                this::deliver));
             }
         } catch (Throwable e) {
             fail(error == null ? e : error);
         }
     }
 
-    private void deliver(EventPage page) {
+    /** Holds a page without keeping it reachable. Tests clear it as the collector would. */
+    record Delivery(Reference<EventPage> page, long firstIndex, Consumer<Delivery> target)
+            implements Runnable {
+        @Override
+        public void run() {
+            target.accept(this);
+        }
+    }
+
+    private void deliver(Delivery delivery) {
         try {
-            for (EventBatch batch : page.batches()) {
-                if (closed) {
-                    ended.complete(null);
-                    return;
-                }
-                subscriber.accept(batch);
-                index = batch.index();
+            int next = 0;
+            while (!closed && deliverBatch(delivery, next)) {
+                next++;
             }
-            index = page.throughIndex();
             request();
         } catch (Throwable e) {
             fail(e);
         }
+    }
+
+    /** Returns false at the end of the page, or if the page was collected. */
+    private boolean deliverBatch(Delivery delivery, int position) {
+        EventPage page = delivery.page().get();
+        if (page == null) {
+            index = Math.max(index, delivery.firstIndex() - 1);
+            return false;
+        }
+        if (position == page.batches().size()) {
+            index = page.throughIndex();
+            return false;
+        }
+        EventBatch batch = page.batches().get(position);
+        page = null; // an interpreted frame would keep it reachable while the subscriber blocks
+        subscriber.accept(batch);
+        index = batch.index();
+        return true;
     }
 
     private void fail(Throwable error) {

@@ -11,6 +11,8 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.Subscription;
+import java.lang.ref.Reference;
+import java.lang.ref.SoftReference;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -86,9 +88,19 @@ public abstract class MapWatch implements Subscription {
                         revision = page.throughIndex();
                         connection.loop().execute(() -> step(this::request));
                     } else {
-                        callBack(() -> deliver(page));
+                        // Many watches that wait for a blocked callback must not fill the heap.
+                        Reference<EventPage> waiting = new SoftReference<>(page);
+                        callBack(() -> deliverUnlessCollected(waiting));
                     }
                 });
+    }
+
+    /** A collected page is requested again, because the revision has not advanced. */
+    private void deliverUnlessCollected(Reference<EventPage> waiting) {
+        EventPage page = waiting.get();
+        if (page != null) {
+            deliver(page);
+        }
     }
 
     final <T> void expect(CompletableFuture<T> response, Consumer<T> handler) {

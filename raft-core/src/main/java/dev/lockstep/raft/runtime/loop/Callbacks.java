@@ -15,6 +15,7 @@ public final class Callbacks implements Executor {
     private final Executor completionLoop;
     private final FailStop failStop;
     private final HostResults results;
+    private final CallbackBacklog backlog;
     private final @Nullable ApplicationExecutor application;
 
     /** The thread that is running a task of the completion loop, if any. */
@@ -41,8 +42,10 @@ public final class Callbacks implements Executor {
             FailStop failStop,
             MemoryBudget budget) {
         this.results = new HostResults(budget);
+        this.backlog = new CallbackBacklog(budget);
         this.failStop = failStop;
-        this.completionLoop = task -> completionLoop.execute(() -> runOnCompletionLoop(task));
+        this.completionLoop =
+                task -> completionLoop.execute(backlog.add(() -> runOnCompletionLoop(task), 0));
         this.application = application;
     }
 
@@ -62,6 +65,10 @@ public final class Callbacks implements Executor {
 
     public HostResults results() {
         return results;
+    }
+
+    public CallbackBacklog backlog() {
+        return backlog;
     }
 
     public Executor completionLoop() {
@@ -87,17 +94,17 @@ public final class Callbacks implements Executor {
 
     /** Dispatches from an apply thread or the completion loop. */
     public void fromLoop(Runnable callback) {
-        if (application == null) {
-            callback.run();
-        } else {
-            application.execute(callback);
-        }
+        fromLoop(callback, 0);
     }
 
     /** Dispatches a result, which is charged while it waits for the application's executor. */
     public void fromLoop(Runnable callback, long resultBytes) {
-        if (application == null || resultBytes <= ResultAccount.SMALL_BYTES) {
-            fromLoop(callback);
+        if (application == null) {
+            callback.run();
+            return;
+        }
+        if (resultBytes <= ResultAccount.SMALL_BYTES) {
+            application.execute(backlog.add(callback, (int) resultBytes));
             return;
         }
         // An executor may run a task and reject it too.

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.runtime.loop.CallbackBacklog;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
@@ -32,6 +33,7 @@ final class AdmissionControl {
     private final RaftOptions options;
     private final GroupView view;
     private final PendingBytes pendingBytes;
+    private final CallbackBacklog callbacks;
     private final DrainRate drainRate;
 
     /** The total bytes admitted so far. */
@@ -64,6 +66,7 @@ final class AdmissionControl {
         HOST_PENDING,
         HOST_ENTRIES,
         MEMORY,
+        CALLBACKS,
         LEADER
     }
 
@@ -73,12 +76,14 @@ final class AdmissionControl {
             RaftOptions options,
             GroupView view,
             PendingBytes pendingBytes,
+            CallbackBacklog callbacks,
             DrainRate drainRate) {
         this.group = group;
         this.host = host;
         this.options = options;
         this.view = view;
         this.pendingBytes = pendingBytes;
+        this.callbacks = callbacks;
         this.drainRate = drainRate;
     }
 
@@ -119,6 +124,9 @@ final class AdmissionControl {
     }
 
     private @Nullable Overloaded count(long weight, boolean essential) {
+        if (!essential && callbacks.isFull()) {
+            return refusal(Limit.CALLBACKS);
+        }
         if (!pendingBytes.fitsBudget(weight, essential)) {
             return refusal(Limit.MEMORY);
         }
@@ -254,6 +262,11 @@ final class AdmissionControl {
                     "the entries in flight exceed hostCacheBytes plus hostPendingBytes";
             case MEMORY ->
                     "requests fill their share of the memory budget (memoryBytes is "
+                            + host.budget().limitBytes()
+                            + ")";
+            case CALLBACKS ->
+                    "results that wait for a slow or blocked callback fill their share of the memory"
+                            + " budget (memoryBytes is "
                             + host.budget().limitBytes()
                             + ")";
             case LEADER ->

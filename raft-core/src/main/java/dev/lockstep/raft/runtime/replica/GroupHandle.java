@@ -88,6 +88,7 @@ public final class GroupHandle implements PendingCall.Group {
                         options,
                         view,
                         pendingBytes,
+                        callbacks.backlog(),
                         new DrainRate(
                                 options.heartbeatInterval(),
                                 options.heartbeatInterval(),

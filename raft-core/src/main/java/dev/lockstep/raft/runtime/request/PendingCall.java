@@ -178,7 +178,7 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
      * Drops the references to a delivered result. Every derived future refers to this call, and
      * would otherwise keep the result reachable.
      */
-    void forgetResult() {
+    public void forgetResult() {
         if (isFinished()) {
             future = CompletableFuture.completedFuture(null);
             delivery = () -> {};

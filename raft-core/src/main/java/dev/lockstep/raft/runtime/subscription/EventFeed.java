@@ -249,7 +249,11 @@ public final class EventFeed {
         call.deliver(
                 () -> {
                     try {
-                        call.future().complete(page.get());
+                        EventPage built = page.get();
+                        call.future().complete(built);
+                        if (!built.batches().isEmpty()) {
+                            call.forgetResult(); // the host lists a finished call for a while
+                        }
                     } catch (EventsCompacted e) {
                         call.future().completeExceptionally(e);
                     }

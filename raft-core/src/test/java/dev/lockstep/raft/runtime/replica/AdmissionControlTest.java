@@ -7,9 +7,11 @@ import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.SuppliedClock;
+import dev.lockstep.raft.runtime.loop.CallbackBacklog;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.RaftMetrics;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,6 +34,7 @@ class AdmissionControlTest {
                     RaftOptions.defaults(),
                     view,
                     pendingBytes,
+                    new CallbackBacklog(new MemoryBudget(MemoryBudget.MIN_LIMIT_BYTES)),
                     drainRate);
 
     @Test
