@@ -16,7 +16,8 @@ import picocli.CommandLine.Option;
 /** The command-line options that select what to measure, and for how long. */
 final class Plan {
     @Option(names = "--systems", split = ",", description = "Systems to compare.")
-    List<Product> systems = new ArrayList<>(List.of(Product.values()));
+    List<Product> systems =
+            new ArrayList<>(Stream.of(Product.values()).filter(each -> !each.isRelease()).toList());
 
     @Option(names = "--suites", split = ",", description = "Groups of measurements.")
     List<Suite> suites = new ArrayList<>(List.of(Suite.values()));

@@ -10,7 +10,11 @@ public enum Product {
     RATIS("Ratis"),
     JGROUPS("jgroups-raft"),
     AERON("Aeron Cluster"),
-    ETCD("etcd");
+    ETCD("etcd"),
+    RELEASE_B7D4F7BC("Lockstep b7d4f7bc"),
+    RELEASE_4209F61B("Lockstep 4209f61b");
+
+    private static final String RELEASE_PREFIX = "RELEASE_";
 
     private final String displayName;
 
@@ -22,10 +26,15 @@ public enum Product {
         return displayName;
     }
 
+    /** Returns whether this is an earlier release of Lockstep, which runs only on request. */
+    public boolean isRelease() {
+        return name().startsWith(RELEASE_PREFIX);
+    }
+
     /** Starts a node in this process. */
     public Adapter start(NodeConfig config) throws Exception {
         return switch (this) {
-            case LOCKSTEP -> new LockstepAdapter(config);
+            case LOCKSTEP, RELEASE_B7D4F7BC, RELEASE_4209F61B -> new LockstepAdapter(config);
             case JRAFT -> new JRaftAdapter(config);
             case RATIS -> new RatisAdapter(config);
             case JGROUPS -> new JGroupsAdapter(config);
@@ -37,7 +46,7 @@ public enum Product {
     /** Returns the features that the adapter lacks, each with the reason. */
     public Map<Feature, String> unsupported() {
         return switch (this) {
-            case LOCKSTEP, ETCD -> Map.of();
+            case LOCKSTEP, ETCD, RELEASE_B7D4F7BC, RELEASE_4209F61B -> Map.of();
             case JRAFT -> Map.of(Feature.TLS, "the adapter does not configure TLS for Bolt");
             case RATIS -> Map.of(Feature.TLS, "the adapter does not configure TLS for gRPC");
             case JGROUPS -> Map.of(Feature.DELAY, "the adapter cannot advertise a proxy's port");
@@ -61,6 +70,6 @@ public enum Product {
 
     @Override
     public String toString() {
-        return name().toLowerCase(Locale.ROOT);
+        return name().replace(RELEASE_PREFIX, "").toLowerCase(Locale.ROOT);
     }
 }
