@@ -157,17 +157,21 @@ public final class Applier {
     }
 
     /**
-     * Enqueues a batch of committed entries.
+     * Returns the task that applies a batch of committed entries, for the apply queue.
      *
      * @param waiting the proposal waiting for each entry, or null where there is none
      */
-    public void apply(List<Entry> entries, @Nullable Proposal[] waiting) {
+    public Runnable batch(List<Entry> entries, @Nullable Proposal[] waiting) {
         if (metrics == RaftMetrics.NONE) {
-            applyQueue.execute(() -> applyNow(entries, waiting, 0));
-        } else {
-            long submittedNanos = clock.nanoTime();
-            applyQueue.execute(() -> applyMeasured(entries, waiting, submittedNanos));
+            return () -> applyNow(entries, waiting, 0);
         }
+        long submittedNanos = clock.nanoTime();
+        return () -> applyMeasured(entries, waiting, submittedNanos);
+    }
+
+    /** Returns whether the state machine has ever published an event. Thread-safe. */
+    public boolean publishesEvents() {
+        return collector.hasPublished();
     }
 
     /** Skips queued batches and snapshot tasks that have not started. Thread-safe. */

@@ -80,6 +80,18 @@ public final class ApplyQueue implements Executor {
         schedule();
     }
 
+    /** Adds a task that runs after the next call to {@link #start} or {@link #execute}. */
+    public void enqueue(Runnable task) {
+        tasks.add(task);
+    }
+
+    /** Schedules the tasks that were enqueued. */
+    public void start() {
+        if (!tasks.isEmpty()) {
+            schedule();
+        }
+    }
+
     private void schedule() {
         if (!isDue.get() && isDue.compareAndSet(false, true)) {
             requestTurn();
@@ -148,9 +160,7 @@ public final class ApplyQueue implements Executor {
         Consumer<Runnable> timer = pauseTimer;
         if (timer == null) {
             isDue.set(false);
-            if (!tasks.isEmpty()) {
-                schedule();
-            }
+            start();
             return;
         }
         pauseTimer = null;

@@ -55,6 +55,11 @@ final class ApplyTracker {
         return submittedIndex;
     }
 
+    /** Returns the last index whose completion is urgent. */
+    long awaitedIndex() {
+        return awaitedIndex;
+    }
+
     void startAfter(long index) {
         submittedIndex = index;
     }

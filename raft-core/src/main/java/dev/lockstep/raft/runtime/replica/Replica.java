@@ -90,6 +90,7 @@ public final class Replica implements SnapshotOwner {
     private final ClockOffsetWarning clockWarning;
     private final ReplicaQuiescence quiescence;
     private final ReplyGrace replyGrace;
+    private final ApplyHandoff handoff;
     private final DeadlineTimer timer;
     private final TimerBarrier timerBarrier;
     private long drainNanos;
@@ -204,6 +205,7 @@ public final class Replica implements SnapshotOwner {
                         turn,
                         view,
                         index -> step(new Event.Applied(index)));
+        this.handoff = new ApplyHandoff(handle.applyQueue()::start);
         this.handle = handle;
         this.reads = new Reads(handle.nextId());
         this.applier =
@@ -455,6 +457,7 @@ public final class Replica implements SnapshotOwner {
         if (core.commitIndex() > applyTracker.submittedIndex() || memory.awaitsStateMachine()) {
             applyTracker.awaitSubmitted();
         }
+        startBatches(now);
         reads.run(applyTracker.submittedIndex(), applier.queries()::query);
         updateView();
         handle.admission().viewUpdated(proposals.refusedBytes(), now);
@@ -467,6 +470,14 @@ public final class Replica implements SnapshotOwner {
         arm(now);
         writes.endOfTurn();
         view.noLeaderCause(NoLeaderCause.of(core, view, host.replicas().connections()));
+    }
+
+    private void startBatches(long now) {
+        long queued = applyTracker.submittedIndex();
+        // A subscriber may wait for any entry.
+        long awaited = applier.publishesEvents() ? queued : applyTracker.awaitedIndex();
+        boolean expectsMore = core.commitIndex() < core.lastIndex() && !isStopped();
+        handoff.endOfTurn(queued, awaited, expectsMore, now);
     }
 
     /**

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.request.LeaseCheck;
 import dev.lockstep.raft.runtime.request.PendingRead;
+import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.spi.ReadLevel;
@@ -60,8 +61,8 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void apply(Effect.Apply effect) {
-        replica.applier.apply(
-                effect.entries(), replica.applyTracker.submit(effect.entries(), role));
+        @Nullable Proposal[] waiting = replica.applyTracker.submit(effect.entries(), role);
+        replica.handle.applyQueue().enqueue(replica.applier.batch(effect.entries(), waiting));
     }
 
     @Override

@@ -17,6 +17,7 @@ public final class EventCollector implements EventSink {
     private final List<PublishedEvent> current = new ArrayList<>();
     private final List<EventBatch> finished = new ArrayList<>();
     private @Nullable Thread applying;
+    private volatile boolean hasPublished;
 
     /** Runs a command, and keeps its events unless it throws. */
     public Payload apply(StateMachine machine, Command command) {
@@ -45,9 +46,15 @@ public final class EventCollector implements EventSink {
         current.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
     }
 
+    /** Returns whether any event has reached the feed. Thread-safe. */
+    public boolean hasPublished() {
+        return hasPublished;
+    }
+
     /** Makes the collected events available to subscribers. */
     public void flushTo(EventFeed feed) {
         if (!finished.isEmpty()) {
+            hasPublished = true;
             finished.forEach(feed::publish);
             finished.clear();
         }

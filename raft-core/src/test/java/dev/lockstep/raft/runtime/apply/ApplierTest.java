@@ -66,6 +66,10 @@ class ApplierTest {
     private final List<String> ends = new ArrayList<>();
     private final Applier applier = applier(faults::add);
 
+    private void apply(Applier target, List<Entry> entries, Proposal[] waiting) {
+        loop.execute(target.batch(entries, waiting));
+    }
+
     private Applier applier(Consumer<Fault> failed) {
         return new Applier(
                 GROUP,
@@ -200,14 +204,15 @@ class ApplierTest {
 
     @Test
     void commandsAloneReachTheStateMachineInOrder() {
-        applier.apply(
+        apply(
+                applier,
                 List.of(
                         entry(1, EntryKind.NO_OP, ""),
                         entry(2, EntryKind.COMMAND, "a"),
                         entry(3, EntryKind.CONFIGURATION, "x"),
                         entry(4, EntryKind.COMMAND, "b")),
                 new Proposal[4]);
-        applier.apply(List.of(entry(5, EntryKind.COMMAND, "c")), new Proposal[1]);
+        apply(applier, List.of(entry(5, EntryKind.COMMAND, "c")), new Proposal[1]);
         assertThat(commands).as("before the loop runs").isEmpty();
         loop.runAll();
         assertThat(commands)
@@ -220,7 +225,8 @@ class ApplierTest {
 
     @Test
     void theProposerGetsTheAnswerToItsOwnCommand() {
-        applier.apply(
+        apply(
+                applier,
                 List.of(
                         entry(1, EntryKind.COMMAND, "a"),
                         entry(2, EntryKind.COMMAND, "b"),
@@ -233,7 +239,7 @@ class ApplierTest {
     @Test
     void aQuerySeesAllThatWasGivenBefore() {
         CompletableFuture<Payload> before = query("?");
-        applier.apply(List.of(entry(1, EntryKind.COMMAND, "a")), new Proposal[1]);
+        apply(applier, List.of(entry(1, EntryKind.COMMAND, "a")), new Proposal[1]);
         CompletableFuture<Payload> after = query("?");
         loop.runAll();
         assertThat(before.join().asLong()).isZero();
@@ -243,7 +249,8 @@ class ApplierTest {
     @Test
     void resultCarriesTheAppliedIndex() {
         CompletableFuture<Stamped> before = stampedQuery("?");
-        applier.apply(
+        apply(
+                applier,
                 List.of(entry(1, EntryKind.COMMAND, "a"), entry(2, EntryKind.NO_OP, "")),
                 new Proposal[2]);
         CompletableFuture<Stamped> after = stampedQuery("?");
@@ -331,13 +338,14 @@ class ApplierTest {
 
     @Test
     void aMachineThatThrowsStopsAtThatEntryPermanently() {
-        applier.apply(
+        apply(
+                applier,
                 List.of(
                         entry(1, EntryKind.COMMAND, "a"),
                         entry(2, EntryKind.COMMAND, "bad"),
                         entry(3, EntryKind.COMMAND, "c")),
                 new Proposal[] {null, proposal(7), proposal(8)});
-        applier.apply(List.of(entry(4, EntryKind.COMMAND, "d")), new Proposal[] {proposal(9)});
+        apply(applier, List.of(entry(4, EntryKind.COMMAND, "d")), new Proposal[] {proposal(9)});
         CompletableFuture<Payload> read = query("?");
         loop.runAll();
         assertThat(commands).extracting(c -> c.payload().asString()).containsExactly("a");
@@ -353,7 +361,8 @@ class ApplierTest {
 
     @Test
     void aMachineWhoseExceptionCannotBePrintedStopsThereTooAndThatIsReported() {
-        applier.apply(
+        apply(
+                applier,
                 List.of(entry(1, EntryKind.COMMAND, "worse"), entry(2, EntryKind.COMMAND, "a")),
                 new Proposal[] {proposal(7), proposal(8)});
         loop.runAll();
@@ -366,10 +375,11 @@ class ApplierTest {
     /** What follows would be applied over a gap, and other proposals be taken for answered. */
     @Test
     void noEntryIsSkippedWhenACompletionThrows() {
-        applier.apply(
+        apply(
+                applier,
                 List.of(entry(1, EntryKind.COMMAND, "a"), entry(2, EntryKind.COMMAND, "b")),
                 new Proposal[] {untellable(), proposal(8)});
-        applier.apply(List.of(entry(3, EntryKind.COMMAND, "c")), new Proposal[] {proposal(9)});
+        apply(applier, List.of(entry(3, EntryKind.COMMAND, "c")), new Proposal[] {proposal(9)});
         loop.runAll();
         assertThat(commands).extracting(c -> c.payload().asString()).containsExactly("a");
         assertThat(applied).isEmpty();
@@ -381,8 +391,8 @@ class ApplierTest {
     /** As when the host's loop has lost one for want of memory. */
     @Test
     void aBatchThatDoesNotFollowTheLastOneStopsTheReplica() {
-        applier.apply(List.of(entry(1, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});
-        applier.apply(List.of(entry(3, EntryKind.COMMAND, "c")), new Proposal[] {proposal(9)});
+        apply(applier, List.of(entry(1, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});
+        apply(applier, List.of(entry(3, EntryKind.COMMAND, "c")), new Proposal[] {proposal(9)});
         loop.runAll();
         assertThat(commands).hasSize(1);
         assertThat(faults).hasSize(1);
@@ -399,7 +409,7 @@ class ApplierTest {
                             () -> {
                                 throw error;
                             });
-            applier.apply(List.of(entry(i, EntryKind.COMMAND, "a")), new Proposal[] {failing});
+            apply(applier, List.of(entry(i, EntryKind.COMMAND, "a")), new Proposal[] {failing});
         }
         assertThatThrownBy(loop::runAll).isSameAs(error);
         loop.runAll();
@@ -426,7 +436,7 @@ class ApplierTest {
                 broken,
                 new SnapshotMeta(new LogPosition(2, 7), 0, members, 100),
                 () -> applied.add(7L));
-        applier.apply(List.of(entry(8, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});
+        apply(applier, List.of(entry(8, EntryKind.COMMAND, "a")), new Proposal[] {proposal(7)});
         loop.runAll();
         assertThat(commands).isEmpty();
         assertThat(applied).isEmpty();
@@ -443,7 +453,7 @@ class ApplierTest {
                         entry(2, EntryKind.COMPARE_STATE, ""),
                         entry(3, EntryKind.COMMAND, "b"),
                         entry(4, EntryKind.COMPARE_STATE, ""));
-        applier.apply(before, new Proposal[4]);
+        apply(applier, before, new Proposal[4]);
         loop.runAll();
         assertThat(hashes).extracting(StateHash::index).containsExactly(2L, 4L);
         assertThat(hashes).extracting(StateHash::machine).containsExactly(1L, 2L);

@@ -131,7 +131,8 @@ class DurableApplierTest {
                         hashes::add,
                         Clock.SYSTEM,
                         RaftMetrics.NONE)
-                .apply(log(), waiting);
+                .batch(log(), waiting)
+                .run();
     }
 
     private static List<Entry> log() {

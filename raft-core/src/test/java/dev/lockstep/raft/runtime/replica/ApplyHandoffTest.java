@@ -1,0 +1,42 @@
+package dev.lockstep.raft.runtime.replica;
+
+import static dev.lockstep.raft.runtime.replica.ApplyHandoff.INTERVAL_NANOS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class ApplyHandoffTest {
+    private static final long START_NANOS = 10 * INTERVAL_NANOS;
+
+    private int starts;
+    private final ApplyHandoff handoff = new ApplyHandoff(() -> starts++);
+
+    @BeforeEach
+    void startFirstBatchAndQueueSecond() {
+        handoff.endOfTurn(1, 0, true, START_NANOS);
+        handoff.endOfTurn(2, 0, true, START_NANOS + 1);
+        assertThat(starts).isEqualTo(1);
+    }
+
+    @Test
+    void queuedBatchesStartTogetherAfterTheInterval() {
+        handoff.endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS - 1);
+        assertThat(starts).isEqualTo(1);
+        handoff.endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS);
+        handoff.endOfTurn(3, 0, true, START_NANOS + 2 * INTERVAL_NANOS);
+        assertThat(starts).isEqualTo(2);
+    }
+
+    @Test
+    void awaitedBatchStartsAtOnce() {
+        handoff.endOfTurn(2, 2, true, START_NANOS + 2);
+        assertThat(starts).isEqualTo(2);
+    }
+
+    @Test
+    void lastBatchOfABurstStartsAtOnce() {
+        handoff.endOfTurn(3, 0, false, START_NANOS + 2);
+        assertThat(starts).isEqualTo(2);
+    }
+}
