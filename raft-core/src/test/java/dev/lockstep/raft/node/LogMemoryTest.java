@@ -110,12 +110,17 @@ class LogMemoryTest {
         long term = leader.status().term();
         cluster.disk(follower).maySync = disk;
 
-        write(leader);
+        // The remainder must fit in the follower's inbound queue, which drops appends unannounced.
+        int commands = 42;
+        for (int i = 0; i < commands; i++) {
+            get(leader.propose(LARGE));
+        }
         eventually(() -> memory(follower).usedBytes(MemoryUse.LOG) > 0);
+        assertThat(cluster.on(follower).status().lastIndex()).isLessThan(commands);
         assertThat(memory(follower).usedBytes(MemoryUse.LOG)).isLessThan(BUDGET_BYTES / 3);
 
         disk.countDown();
-        assertThat(get(cluster.on(follower).awaitReady())).isGreaterThan(COMMANDS);
+        assertThat(get(cluster.on(follower).awaitReady())).isGreaterThan(commands);
         assertThat(leader.status().term()).isEqualTo(term);
     }
 
