@@ -271,10 +271,12 @@ public final class Coordination implements AutoCloseable {
         private static CoordinationMachine machineFor(RaftHost host) {
             CoordinationMachine machine = new CoordinationMachine();
             machine.quota().limitLocally(host.memory().limitBytes());
+            machine.features().watch(Map::of); // remote clients can propose before open returns
             return machine;
         }
 
         Coordination member(RaftGroup replica, CoordinationMachine machine) {
+            machine.features().watch(replica::featureLevels);
             Coordination coordination = new Coordination(this, replica, replica, machine.quota());
             Connection connection = coordination.connection;
             connection.loop().execute(new LeaseReaper(connection, replica, machine.leases())::run);

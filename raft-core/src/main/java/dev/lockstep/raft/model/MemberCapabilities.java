@@ -17,8 +17,14 @@ public record MemberCapabilities(
     /** The level that adds the quotas of session results and of coordination groups. */
     public static final int QUOTAS = 1;
 
+    /**
+     * The level that adds read-write locks, latches, named leases, keys with a TTL, lock conditions
+     * and deletion by prefix to coordination groups.
+     */
+    public static final int EXTENDED_COORDINATION = 2;
+
     /** The level of this version. It rises with each log entry that older versions cannot apply. */
-    public static final int CURRENT_LEVEL = QUOTAS;
+    public static final int CURRENT_LEVEL = EXTENDED_COORDINATION;
 
     /** Describes members whose known budgets are equal. */
     public MemberCapabilities(int featureLevel, long memoryBytes) {

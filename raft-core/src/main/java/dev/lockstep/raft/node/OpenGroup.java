@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -116,6 +117,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public MemberCapabilities capabilities() {
         return attributes.capabilities(handle.view().configuration());
+    }
+
+    @Override
+    public Map<NodeId, Integer> featureLevels() {
+        return attributes.featureLevels(handle.view().configuration());
     }
 
     @Override

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -202,6 +203,16 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
      */
     default MemberCapabilities capabilities() {
         return new MemberCapabilities(0, Long.MAX_VALUE);
+    }
+
+    /**
+     * Returns the feature level that each member reported on its latest connection to this host,
+     * even if it is down now, or 0 if it reported none. Does not block.
+     *
+     * @return an empty map if the configuration is not known to be committed
+     */
+    default Map<NodeId, Integer> featureLevels() {
+        return Map.of();
     }
 
     /** Returns the size and quota of the sessions and their retained results. Does not block. */

@@ -9,8 +9,10 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,9 @@ public final class AttributeExchange {
 
         /** Like the application version, the feature level is valid for one connection only. */
         volatile LibraryAttributes library = LibraryAttributes.UNKNOWN;
+
+        /** The level of the latest connection, which outlasts it. */
+        volatile int lastFeatureLevel;
 
         boolean connected;
         long announcedVersion = NONE;
@@ -134,6 +139,19 @@ public final class AttributeExchange {
                 level, memoryBytes, memoryBytes < largestBytes ? smallest : null);
     }
 
+    /** Returns each member's last known feature level, or none if the members are not certain. */
+    public Map<NodeId, Integer> featureLevels(@Nullable Configuration members) {
+        Map<NodeId, Integer> levels = new TreeMap<>();
+        if (members != null && members.committed()) {
+            for (ReplicaId member : members.membership().replicas()) {
+                Peer peer = peers.get(member.node());
+                levels.put(member.node(), peer == null ? 0 : peer.lastFeatureLevel);
+            }
+            levels.replace(self.node(), library.featureLevel());
+        }
+        return Collections.unmodifiableMap(levels);
+    }
+
     private void announce() {
         version = nextId();
         peers.values().forEach(this::request);
@@ -145,6 +163,7 @@ public final class AttributeExchange {
         peer.applicationVersion = 0;
         peer.attributes = Map.of(); // it may have restarted, on a version that never replies
         peer.library = LibraryAttributes.UNKNOWN;
+        peer.lastFeatureLevel = 0;
         request(peer);
     }
 
@@ -176,6 +195,7 @@ public final class AttributeExchange {
             peer.pendingRequest = NONE;
             peer.attributes = LibraryAttributes.removeFrom(reply.attributes());
             peer.library = LibraryAttributes.in(reply.attributes());
+            peer.lastFeatureLevel = peer.library.featureLevel();
             peer.applicationVersion = HostAttributes.applicationVersionIn(reply.attributes());
         }
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Command;
@@ -22,6 +23,9 @@ public final class CoordinationMachine implements PublishingStateMachine {
     /** Adds the quota. Used only while there is one, because older versions reject it. */
     private static final int SNAPSHOT_VERSION_WITH_QUOTA = 2;
 
+    /** Adds a section for each structure. Used once a command of feature level 2 was applied. */
+    private static final int SNAPSHOT_VERSION_EXTENDED = 3;
+
     /**
      * A recovery raises the term to Unix milliseconds, which leaves 2^20 tokens for each of them.
      */
@@ -34,6 +38,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     private final LeaseTable leases = new LeaseTable();
     private final BucketTable buckets = new BucketTable();
     private final Quota quota = new Quota(structures.values());
+    private final FeatureGate features = new FeatureGate();
     private long lastToken;
 
     public CoordinationMachine() {
@@ -52,6 +57,10 @@ public final class CoordinationMachine implements PublishingStateMachine {
         return quota;
     }
 
+    public FeatureGate features() {
+        return features;
+    }
+
     @Override
     public Map<String, QuotaUse> quotas() {
         return quota.uses();
@@ -60,6 +69,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public void validateProposal(Payload command) {
         Structure.Operation operation = decode(command);
+        features.checkProposal(operation.featureLevel());
         quota.checkProposal(poolOf(command), operation);
     }
 
@@ -81,6 +91,9 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public Payload apply(Command command, EventSink events) {
         Structure.Operation operation = decode(command.payload());
+        if (operation.featureLevel() > features.appliedLevel()) {
+            features.setAppliedLevel(operation.featureLevel());
+        }
         buckets.evictFull(command.timestampMillis());
         String refusal = quota.refusal(poolOf(command.payload()), operation);
         if (refusal != null) {
@@ -129,14 +142,24 @@ public final class CoordinationMachine implements PublishingStateMachine {
         long quotaBytes = quota.bytes();
         List<SnapshotSource> sections =
                 structures.values().stream().map(Structure::snapshot).toList();
+        boolean extended = features.appliedLevel() >= MemberCapabilities.EXTENDED_COORDINATION;
+        List<SnapshotSource> extensions =
+                extended
+                        ? structures.values().stream().map(Structure::snapshotExtension).toList()
+                        : List.of();
+        int basicVersion = quotaBytes == 0 ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_WITH_QUOTA;
+        int version = extended ? SNAPSHOT_VERSION_EXTENDED : basicVersion;
         return out -> {
-            out.writeByte(quotaBytes == 0 ? SNAPSHOT_VERSION : SNAPSHOT_VERSION_WITH_QUOTA);
+            out.writeByte(version);
             out.writeLong(token);
             for (SnapshotSource section : sections) {
                 section.writeTo(out);
             }
-            if (quotaBytes != 0) {
+            if (version != SNAPSHOT_VERSION) {
                 out.writeLong(quotaBytes);
+            }
+            for (SnapshotSource extension : extensions) {
+                extension.writeTo(out);
             }
         };
     }
@@ -144,7 +167,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     @Override
     public void restore(DataInputStream in) throws IOException {
         int version = in.readUnsignedByte();
-        if (version != SNAPSHOT_VERSION && version != SNAPSHOT_VERSION_WITH_QUOTA) {
+        if (version < SNAPSHOT_VERSION || version > SNAPSHOT_VERSION_EXTENDED) {
             throw new IOException(
                     "unknown coordination snapshot version "
                             + version
@@ -155,6 +178,13 @@ public final class CoordinationMachine implements PublishingStateMachine {
             structure.restore(in);
         }
         quota.restore(version == SNAPSHOT_VERSION ? 0 : in.readLong());
+        boolean extended = version == SNAPSHOT_VERSION_EXTENDED;
+        if (extended) {
+            for (Structure structure : structures.values()) {
+                structure.restoreExtension(in);
+            }
+        }
+        features.setAppliedLevel(extended ? MemberCapabilities.EXTENDED_COORDINATION : 0);
     }
 
     private final class CommandContext implements Structure.Context {

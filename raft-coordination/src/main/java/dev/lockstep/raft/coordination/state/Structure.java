@@ -28,11 +28,22 @@ public interface Structure {
     /** Removes everything that is bound to a lease that was revoked or has expired. */
     default void leaseEnded(long lease, Context context) {}
 
-    /** Captures the state for writing on another thread. */
+    /** Captures the state that every version can read, for writing on another thread. */
     SnapshotSource snapshot();
 
-    /** Replaces the state, reading exactly the bytes of a snapshot. */
+    /** Reads exactly the bytes of {@link #snapshot}, and clears the state of feature level 2. */
     void restore(DataInputStream in) throws IOException;
+
+    /**
+     * Captures the state that commands of feature level 2 created. Called only after such a command
+     * has been applied.
+     */
+    default SnapshotSource snapshotExtension() {
+        return out -> {};
+    }
+
+    /** Reads exactly the bytes of {@link #snapshotExtension}, after every {@link #restore}. */
+    default void restoreExtension(DataInputStream in) throws IOException {}
 
     /** A valid command. */
     @FunctionalInterface
@@ -48,6 +59,31 @@ public interface Structure {
             return 0;
         }
 
+        /** Returns the feature level that a replica needs to apply this command. */
+        default int featureLevel() {
+            return 0;
+        }
+
+        /** Returns an operation that is refused until every member supports the feature level. */
+        static Operation requiring(int level, Operation operation) {
+            return new Operation() {
+                @Override
+                public Payload apply(Context context) {
+                    return operation.apply(context);
+                }
+
+                @Override
+                public long growthBytes() {
+                    return operation.growthBytes();
+                }
+
+                @Override
+                public int featureLevel() {
+                    return Math.max(level, operation.featureLevel());
+                }
+            };
+        }
+
         /** Returns an operation that is subject to the quota. */
         static Operation growing(LongSupplier growthBytes, Operation operation) {
             return new Operation() {
@@ -59,6 +95,11 @@ public interface Structure {
                 @Override
                 public long growthBytes() {
                     return growthBytes.getAsLong();
+                }
+
+                @Override
+                public int featureLevel() {
+                    return operation.featureLevel();
                 }
             };
         }

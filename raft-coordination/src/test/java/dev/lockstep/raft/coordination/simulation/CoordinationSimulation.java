@@ -144,12 +144,13 @@ public final class CoordinationSimulation implements AutoCloseable {
         clients.forEach(client -> client.process.kill());
         pass(LEASE_TTL.multipliedBy(3));
         CoordinationMachine machine = new CoordinationMachine();
-        int emptyBytes = snapshotBytes(machine);
         SimulatedNode node = nodes.get(0);
         node.kill();
         node.start(host -> host.open("coordination", machine));
         await("the inspected replica is ready", node.group.awaitReady()::isDone);
-        assertThat(snapshotBytes(machine)).as("bytes of state").isEqualTo(emptyBytes);
+        CoordinationMachine empty = new CoordinationMachine();
+        empty.features().setAppliedLevel(machine.features().appliedLevel());
+        assertThat(snapshotBytes(machine)).as("bytes of state").isEqualTo(snapshotBytes(empty));
     }
 
     private static int snapshotBytes(StateMachine machine) {
