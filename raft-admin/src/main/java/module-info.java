@@ -14,6 +14,7 @@ module dev.lockstep.raft.admin {
     requires io.netty.transport;
     requires micrometer.registry.prometheus;
     requires org.slf4j;
+    requires static dev.lockstep.raft.coordination;
     requires static org.jspecify;
 
     exports dev.lockstep.raft.admin;

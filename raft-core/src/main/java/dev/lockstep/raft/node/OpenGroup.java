@@ -18,6 +18,7 @@ import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -127,6 +128,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public QuotaUse sessionQuota() {
         return handle.view().sessionUse();
+    }
+
+    @Override
+    public Class<? extends StateMachine> stateMachineType() {
+        return handle.machineType();
     }
 
     @Override

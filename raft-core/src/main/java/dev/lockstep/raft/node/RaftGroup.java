@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -218,6 +219,14 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     /** Returns the size and quota of the sessions and their retained results. Does not block. */
     default QuotaUse sessionQuota() {
         return QuotaUse.NONE;
+    }
+
+    /**
+     * Returns the class of this replica's state machine, so that a tool can tell which commands and
+     * queries the group understands.
+     */
+    default Class<? extends StateMachine> stateMachineType() {
+        return StateMachine.class;
     }
 
     /**

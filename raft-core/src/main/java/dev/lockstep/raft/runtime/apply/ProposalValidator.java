@@ -76,6 +76,10 @@ public final class ProposalValidator {
         return proposal.kind() == EntryKind.COMMAND ? refusal(proposal.payload()) : null;
     }
 
+    public Class<? extends StateMachine> machineType() {
+        return machine.getClass();
+    }
+
     /** Returns the quotas that the state machine checks proposals against. */
     public Map<String, QuotaUse> quotas() {
         try {

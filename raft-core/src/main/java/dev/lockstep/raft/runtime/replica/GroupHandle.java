@@ -31,6 +31,7 @@ import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -443,6 +444,10 @@ public final class GroupHandle implements PendingCall.Group {
     /** Returns the quotas that the state machine reports. */
     public Map<String, QuotaUse> machineQuotas() {
         return validator.quotas();
+    }
+
+    public Class<? extends StateMachine> machineType() {
+        return validator.machineType();
     }
 
     /**
