@@ -132,6 +132,13 @@ public final class Coordination implements AutoCloseable {
         return new QueueLock(Wire.checkName(name), permits, holds);
     }
 
+    /**
+     * Returns a read-write lock. Objects of this client with the same name share their hold counts.
+     */
+    public FencedReadWriteLock readWriteLock(String name) {
+        return QueueLock.readWrite(Wire.checkName(name), permits, holds);
+    }
+
     /** Returns a map. */
     public DistributedMap map(String name) {
         return new DistributedMap(connection, name);

@@ -54,6 +54,11 @@ final class Permits {
         return connection.await(start(request, timeout).result());
     }
 
+    /** Turns a write lock that this object granted into a read lock, and waits for that. */
+    void downgrade(Permit writeLock) {
+        connection.await(acquisitions.downgrade(((Handle) writeLock).acquisition));
+    }
+
     int held(String queue) {
         return QueueStatus.decode(
                         connection.await(connection.read(PermitTable.status(queue))).answer())

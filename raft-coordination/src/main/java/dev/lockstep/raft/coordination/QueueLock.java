@@ -10,29 +10,67 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import org.jspecify.annotations.Nullable;
 
-/** A permit queue of capacity 1, with reentrancy counted in the client. */
+/**
+ * A lock, or one half of a read-write lock, on a permit queue. The client counts reentrancy.
+ *
+ * <p>A thread that takes the read lock under its write lock uses the same permit for both holds, so
+ * it never queues behind its own waiters. The group sees a writer until the thread unlocks the
+ * write lock, which then downgrades the permit instead of releasing it.
+ */
 final class QueueLock implements FencedLock {
-    private final String name;
     private final PermitRequest request;
+
+    /** The other half of a read-write lock. */
+    private final @Nullable PermitRequest counterpart;
+
     private final Permits permits;
 
     /** Shared by all locks of a client, so that objects with the same name are one lock. */
     private final Map<Holder, Hold> holds;
 
-    record Holder(String name, Thread thread) {}
+    record Holder(PermitRequest request, Thread thread) {}
 
     /** A thread's hold. It is replaceable once an acquisition has reported its loss. */
-    record Hold(Permit permit, int count, boolean replaceable) {
-        Hold withCount(int newCount) {
-            return new Hold(permit, newCount, replaceable);
+    static final class Hold {
+        private final Permit permit;
+        private int count = 1;
+        private boolean replaceable;
+
+        /** Set if the permit outlives this hold. Unlike the rest, another thread reads it. */
+        private volatile boolean unlocked;
+
+        private Hold(Permit permit) {
+            this.permit = permit;
         }
     }
 
+    private record Pair(FencedLock readLock, FencedLock writeLock) implements FencedReadWriteLock {}
+
     QueueLock(String name, Permits permits, Map<Holder, Hold> holds) {
-        this.name = name;
+        this(PermitRequest.lock(name), null, permits, holds);
+    }
+
+    private QueueLock(
+            PermitRequest request,
+            @Nullable PermitRequest counterpart,
+            Permits permits,
+            Map<Holder, Hold> holds) {
+        this.request = request;
+        this.counterpart = counterpart;
         this.permits = permits;
         this.holds = holds;
-        request = new PermitRequest(PermitRequest.LOCK + name, 1, 1, "");
+    }
+
+    static FencedReadWriteLock readWrite(String name, Permits permits, Map<Holder, Hold> holds) {
+        PermitRequest read = PermitRequest.readLock(name);
+        PermitRequest write = PermitRequest.writeLock(name);
+        return new Pair(
+                new QueueLock(read, write, permits, holds),
+                new QueueLock(write, read, permits, holds));
+    }
+
+    PermitRequest request() {
+        return request;
     }
 
     @Override
@@ -65,34 +103,61 @@ final class QueueLock implements FencedLock {
     }
 
     private boolean enter(Optional<Permit> granted) {
-        granted.ifPresent(permit -> holds.put(holder(), new Hold(permit, 1, false)));
+        granted.ifPresent(permit -> holds.put(holder(), new Hold(permit)));
         return granted.isPresent();
     }
 
+    /** Returns true if the thread's existing holds give it this lock without a request. */
     private boolean reenter() {
-        Hold hold = holds.get(holder());
-        if (hold == null || hold.replaceable()) {
+        Hold hold = unlessReplaceable(holds.get(holder()));
+        Hold other = unlessReplaceable(counterpartHold());
+        Hold current = hold != null ? hold : other;
+        if (current == null) {
             return false;
         }
-        if (!hold.permit().isHeld()) {
+        if (!current.permit.isHeld()) {
             // A pooled thread that unlocks only if isHeldByCurrentThread() must not fail forever.
-            holds.put(holder(), new Hold(hold.permit(), hold.count(), true));
-            throw lossOf(hold);
+            current.replaceable = true;
+            if (other != null) {
+                other.replaceable = true;
+            }
+            throw lossOf(current);
         }
-        holds.put(holder(), hold.withCount(Math.incrementExact(hold.count())));
+        if (hold != null) {
+            hold.count = Math.incrementExact(hold.count);
+        } else if (request.isExclusive()) {
+            throw new IllegalMonitorStateException(
+                    "the current thread cannot take "
+                            + description()
+                            + " while it holds the read lock, because it would wait for itself;"
+                            + " unlock the read lock first");
+        } else {
+            holds.put(holder(), new Hold(current.permit));
+        }
         return true;
+    }
+
+    private static @Nullable Hold unlessReplaceable(@Nullable Hold hold) {
+        return hold == null || hold.replaceable ? null : hold;
     }
 
     @Override
     public void unlock() {
         Hold hold = hold();
-        if (hold.count() > 1) {
-            holds.put(holder(), hold.withCount(hold.count() - 1));
+        if (--hold.count > 0) {
             checkNotLost(hold);
-        } else {
-            holds.remove(holder());
-            checkNotLost(hold);
-            hold.permit().close();
+            return;
+        }
+        holds.remove(holder());
+        checkNotLost(hold);
+        Hold other = counterpartHold();
+        if (other == null || !other.permit.equals(hold.permit)) {
+            hold.permit.close();
+            return;
+        }
+        hold.unlocked = true;
+        if (request.isExclusive()) {
+            permits.downgrade(hold.permit);
         }
     }
 
@@ -100,29 +165,37 @@ final class QueueLock implements FencedLock {
     public long token() {
         Hold hold = hold();
         checkNotLost(hold);
-        return hold.permit().token();
+        return hold.permit.token();
     }
 
     @Override
     public boolean isHeldByCurrentThread() {
         Hold hold = holds.get(holder());
-        return hold != null && hold.permit().isHeld();
+        return hold != null && hold.permit.isHeld();
     }
 
     @Override
     public int getHoldCount() {
         Hold hold = holds.get(holder());
-        return hold == null ? 0 : hold.count();
+        return hold == null ? 0 : hold.count;
     }
 
     @Override
     public boolean isLocked() {
-        return permits.held(request.queue()) > 0;
+        int held = permits.held(request.queue());
+        return held > 0 && (held == request.capacity()) == request.isExclusive();
     }
 
     @Override
     public CompletableFuture<Void> lost() {
-        return hold().permit().lost();
+        Hold hold = hold();
+        return hold.permit
+                .lost()
+                .thenCompose(
+                        nothing ->
+                                hold.unlocked
+                                        ? new CompletableFuture<Void>()
+                                        : CompletableFuture.completedFuture(null));
     }
 
     @Override
@@ -147,29 +220,40 @@ final class QueueLock implements FencedLock {
     }
 
     private Holder holder() {
-        return new Holder(name, Thread.currentThread());
+        return new Holder(request, Thread.currentThread());
+    }
+
+    private @Nullable Hold counterpartHold() {
+        return counterpart == null
+                ? null
+                : holds.get(new Holder(counterpart, Thread.currentThread()));
+    }
+
+    private String description() {
+        String kind = counterpart == null ? "" : request.isExclusive() ? "write " : "read ";
+        return kind + "lock " + request.name();
     }
 
     private Hold hold() {
         Hold hold = holds.get(holder());
         if (hold == null) {
-            throw new IllegalMonitorStateException("the current thread does not hold lock " + name);
+            throw new IllegalMonitorStateException(
+                    "the current thread does not hold " + description());
         }
         return hold;
     }
 
     private void checkNotLost(Hold hold) {
-        if (!hold.permit().isHeld()) {
+        if (!hold.permit.isHeld()) {
             throw lossOf(hold);
         }
     }
 
     private LockLostException lossOf(Hold hold) {
         return new LockLostException(
-                "lock "
-                        + name
+                description()
                         + " (token "
-                        + hold.permit().token()
+                        + hold.permit.token()
                         + ") was lost because its lease ended; another holder may have run, so check the work done under it");
     }
 }

@@ -60,6 +60,27 @@ public final class Acquisitions {
         return acquisition.ended;
     }
 
+    /**
+     * Turns a granted write lock into a read lock. The future completes when that is committed or
+     * the acquisition has ended.
+     */
+    public CompletableFuture<?> downgrade(Acquisition acquisition) {
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        connection.dispatch(
+                () -> {
+                    KeptLease under = acquisition.lease;
+                    if (under == null || connection.isClosed()) {
+                        committed.complete(null);
+                    } else {
+                        giveUpPermits(
+                                PermitTable.downgrade(under.id(), acquisition.sequence),
+                                under,
+                                () -> committed.complete(null));
+                    }
+                });
+        return CompletableFuture.anyOf(committed, acquisition.ended);
+    }
+
     private void begin(Acquisition acquisition, long timeoutNanos) {
         if (connection.isClosed()) {
             acquisition.granted.completeExceptionally(Connection.closedError());
@@ -274,19 +295,21 @@ public final class Acquisitions {
         if (under == null || connection.isClosed()) {
             end(acquisition);
         } else {
-            sendRelease(acquisition, under);
+            giveUpPermits(
+                    PermitTable.release(under.id(), acquisition.sequence, floor()),
+                    under,
+                    () -> end(acquisition));
         }
         acquisition.granted.complete(false);
     }
 
-    private void sendRelease(Acquisition acquisition, KeptLease under) {
-        Payload command = PermitTable.release(under.id(), acquisition.sequence, floor());
+    private void giveUpPermits(Payload command, KeptLease under, Runnable onCommit) {
         Connection.when(
                 Retry.startAfterWrites(
                         connection,
                         () -> under.channel.propose(command),
                         failure -> under.isValid()),
-                response -> end(acquisition),
+                response -> onCommit.run(),
                 failure -> {
                     // Only the end of the lease can free the permits now. Closing revokes it.
                     if (!connection.isClosed()) {

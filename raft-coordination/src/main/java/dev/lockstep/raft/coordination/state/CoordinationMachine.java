@@ -82,7 +82,8 @@ public final class CoordinationMachine implements PublishingStateMachine {
         int operation = command.byteAt(1);
         return switch (command.byteAt(0)) {
             case Wire.LEASES -> operation != LeaseTable.GRANT;
-            case Wire.PERMITS -> operation == PermitTable.RELEASE;
+            case Wire.PERMITS ->
+                    operation == PermitTable.RELEASE || operation == PermitTable.DOWNGRADE;
             default -> command.byteAt(0) == Quota.ID;
         };
     }

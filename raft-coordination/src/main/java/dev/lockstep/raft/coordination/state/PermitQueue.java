@@ -3,6 +3,8 @@ package dev.lockstep.raft.coordination.state;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -39,6 +41,25 @@ final class PermitQueue {
 
     boolean isEmpty() {
         return holders.isEmpty() && waiters.isEmpty();
+    }
+
+    /** Returns a view of the holders and their tokens, oldest first. */
+    Map<Ticket, Long> holders() {
+        return Collections.unmodifiableMap(holders);
+    }
+
+    /** Returns a view of the waiters, in the order in which they will be served. */
+    Collection<Ticket> waiters() {
+        return Collections.unmodifiableSet(waiters);
+    }
+
+    @Nullable PermitRequest heldWith(long token) {
+        for (Map.Entry<Ticket, Long> holder : holders.entrySet()) {
+            if (holder.getValue() == token) {
+                return holder.getKey().request();
+            }
+        }
+        return null;
     }
 
     boolean admits(Ticket ticket) {

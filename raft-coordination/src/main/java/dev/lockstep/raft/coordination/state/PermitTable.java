@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.state;
 
 import dev.lockstep.raft.coordination.state.PermitQueue.Ticket;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
@@ -8,9 +9,11 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -19,7 +22,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The permit queues behind locks, elections and semaphores.
+ * The permit queues behind locks, read-write locks, elections and semaphores.
  *
  * <p>Commands may be duplicated and reordered. A lease and a sequence number identify an
  * acquisition, and a number that was released or denied is never granted afterwards. Each command
@@ -38,6 +41,11 @@ public final class PermitTable implements Structure {
     private static final int STATUS = 3;
     private static final int GRANTS = 4;
 
+    /** Has its own number so that a group refuses the lock until it can also downgrade it. */
+    private static final int ACQUIRE_READ_WRITE = 5;
+
+    static final int DOWNGRADE = 6;
+
     private static final int OWNER_BYTES = 240;
     private static final int FINISHED_BYTES = 64;
 
@@ -45,7 +53,7 @@ public final class PermitTable implements Structure {
     private static final int TICKET_BYTES = 480;
 
     private final AtomicLong heapBytes = new AtomicLong();
-    private final Map<String, PermitQueue> queues = new TreeMap<>();
+    private final NavigableMap<String, PermitQueue> queues = new TreeMap<>();
     private final Map<Long, Owner> owners = new ConcurrentSkipListMap<>();
 
     private static final class Owner {
@@ -58,7 +66,7 @@ public final class PermitTable implements Structure {
             long lease, long sequence, PermitRequest request, long floor, boolean wait) {
         return Wire.request(
                 Wire.PERMITS,
-                ACQUIRE,
+                request.isReadWrite() ? ACQUIRE_READ_WRITE : ACQUIRE,
                 out -> {
                     new Ticket(lease, sequence, request).write(out);
                     out.writeLong(floor);
@@ -75,6 +83,17 @@ public final class PermitTable implements Structure {
                     out.writeLong(lease);
                     out.writeLong(sequence);
                     out.writeLong(floor);
+                });
+    }
+
+    /** Encodes a command that turns a held write lock into a read lock with the same token. */
+    public static Payload downgrade(long lease, long sequence) {
+        return Wire.request(
+                Wire.PERMITS,
+                DOWNGRADE,
+                out -> {
+                    out.writeLong(lease);
+                    out.writeLong(sequence);
                 });
     }
 
@@ -99,6 +118,33 @@ public final class PermitTable implements Structure {
         return "e/" + queue.length() + "/" + queue;
     }
 
+    /**
+     * Returns whether a queue of any kind with this name has a holder with this token.
+     *
+     * @param orReadLock whether a read lock counts; a downgraded write lock keeps its token
+     */
+    boolean isHeld(String name, long token, boolean orReadLock) {
+        for (String kind : PermitRequest.KINDS) {
+            PermitQueue queue = queues.get(kind + name);
+            PermitRequest held = queue == null ? null : queue.heldWith(token);
+            if (held != null) {
+                return orReadLock || !held.isReadWrite() || held.isExclusive();
+            }
+        }
+        return false;
+    }
+
+    /** Returns a view of the queues that are in use, by kind and name. */
+    NavigableMap<String, PermitQueue> queues() {
+        return Collections.unmodifiableNavigableMap(queues);
+    }
+
+    /** Returns the requests that hold or wait under a lease. */
+    Collection<Ticket> ticketsOf(long lease) {
+        Owner owner = owners.get(lease);
+        return owner == null ? List.of() : List.copyOf(owner.tickets.values());
+    }
+
     @Override
     public QuotaPool pool() {
         return QuotaPool.LEASES;
@@ -113,12 +159,20 @@ public final class PermitTable implements Structure {
     public Operation decode(DataInputStream in) throws IOException {
         int operation = in.readUnsignedByte();
         if (operation == ACQUIRE) {
-            Ticket ticket = Ticket.read(in);
-            long floor = in.readLong();
-            boolean wait = in.readBoolean();
-            return Operation.growing(
-                    () -> growth(ticket),
-                    context -> Payload.of(onAcquire(ticket, floor, wait, context)));
+            return decodeAcquire(in);
+        }
+        if (operation == ACQUIRE_READ_WRITE) {
+            return Operation.requiring(MemberCapabilities.EXTENDED_COORDINATION, decodeAcquire(in));
+        }
+        if (operation == DOWNGRADE) {
+            long lease = in.readLong();
+            long sequence = in.readLong();
+            return Operation.requiring(
+                    MemberCapabilities.EXTENDED_COORDINATION,
+                    context -> {
+                        onDowngrade(lease, sequence, context);
+                        return Payload.EMPTY;
+                    });
         }
         if (operation == RELEASE) {
             long lease = in.readLong();
@@ -132,6 +186,15 @@ public final class PermitTable implements Structure {
             };
         }
         throw new IllegalArgumentException("unknown permit command " + operation);
+    }
+
+    private Operation decodeAcquire(DataInputStream in) throws IOException {
+        Ticket ticket = Ticket.read(in);
+        long floor = in.readLong();
+        boolean wait = in.readBoolean();
+        return Operation.growing(
+                () -> growth(ticket),
+                context -> Payload.of(onAcquire(ticket, floor, wait, context)));
     }
 
     /** A repeated acquisition needs no space, so it always gets its ticket's state. */
@@ -197,6 +260,27 @@ public final class PermitTable implements Structure {
         if (ticket != null) {
             remove(List.of(ticket), context);
         }
+    }
+
+    /** Replaces the ticket in one step, so that no waiting writer can come in between. */
+    private void onDowngrade(long lease, long sequence, Context context) {
+        Owner owner = owners.get(lease);
+        Ticket writer = owner == null ? null : owner.tickets.get(sequence);
+        if (owner == null || writer == null) {
+            return;
+        }
+        String name = writer.request().name();
+        PermitQueue queue = queueOf(writer);
+        long token = queue.token(writer);
+        if (token == QUEUED || !writer.request().equals(PermitRequest.writeLock(name))) {
+            return;
+        }
+        QueueStatus before = queue.status();
+        Ticket reader = new Ticket(lease, sequence, PermitRequest.readLock(name));
+        owner.tickets.put(sequence, reader);
+        queue.remove(writer);
+        queue.add(reader, token);
+        promote(reader.request().queue(), before, context);
     }
 
     @Override
@@ -275,7 +359,7 @@ public final class PermitTable implements Structure {
             throw new IllegalArgumentException("unknown permit query " + operation);
         }
         List<Long> grants = new ArrayList<>();
-        for (Ticket ticket : owners.getOrDefault(in.readLong(), new Owner()).tickets.values()) {
+        for (Ticket ticket : ticketsOf(in.readLong())) {
             long token = queueOf(ticket).token(ticket);
             if (token != QUEUED) {
                 grants.add(ticket.sequence());
