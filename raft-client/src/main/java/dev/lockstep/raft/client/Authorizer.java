@@ -1,5 +1,10 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.spi.AccessPolicy;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
 /** Decides which requests a {@link ClientServer} accepts. */
 @FunctionalInterface
 public interface Authorizer {
@@ -21,4 +26,35 @@ public interface Authorizer {
      * server asks about each operation in turn to decide that.
      */
     boolean allows(ClientIdentity client, String group, Operation operation);
+
+    /**
+     * Returns a policy that decides from the content of a request, in place of {@link #allows}, or
+     * null (the default) to call that method. Called for every request, under the same rules, so
+     * build policies in advance. A client that has one may learn the members' addresses.
+     */
+    default @Nullable AccessPolicy policy(ClientIdentity client, String group) {
+        return null;
+    }
+
+    /**
+     * Returns an authorizer that decides by policies alone. Its {@link #allows} returns false, so a
+     * wrapper that does not forward {@link #policy} denies everything.
+     *
+     * @param policies returns the policy for a client and a group's name, or null to deny all
+     */
+    static Authorizer byPolicy(
+            BiFunction<ClientIdentity, String, @Nullable AccessPolicy> policies) {
+        Objects.requireNonNull(policies, "policies");
+        return new Authorizer() {
+            @Override
+            public boolean allows(ClientIdentity client, String group, Operation operation) {
+                return false;
+            }
+
+            @Override
+            public @Nullable AccessPolicy policy(ClientIdentity client, String group) {
+                return policies.apply(client, group);
+            }
+        };
+    }
 }

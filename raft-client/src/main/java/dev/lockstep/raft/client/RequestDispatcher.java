@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Authorizes the requests of one connection and runs them on the host. Runs on the event loop. */
@@ -38,6 +37,7 @@ final class RequestDispatcher {
 
     private final ServerRuntime server;
     private final ClientIdentity client;
+    private final RequestAuthorizer authorizer;
     private final ClientQuota quota;
     private final ConnectionMemory memory;
     private final BiConsumer<Long, Response> responses;
@@ -59,6 +59,7 @@ final class RequestDispatcher {
             BiConsumer<Long, Response> responses) {
         this.server = server;
         this.client = client;
+        this.authorizer = new RequestAuthorizer(server.security().authorizer(), client, server::warn);
         this.quota = quota;
         this.memory = memory;
         this.responses = responses;
@@ -108,7 +109,7 @@ final class RequestDispatcher {
         }
         ServedGroup served;
         try {
-            authorize(request);
+            request = authorize(request);
             if (request instanceof Request.Describe describe) {
                 histories.record(describe);
             }
@@ -142,35 +143,14 @@ final class RequestDispatcher {
         }
     }
 
-    private void authorize(Request.ToGroup request) {
+    private Request.ToGroup authorize(Request.ToGroup request) {
         String group = request.group();
         if (!group.equals(lastValidGroup)) {
             lastValidGroup = GroupId.of(group).name();
         }
-        Authorizer.Operation operation = Authorizer.Operation.PROPOSE;
-        if (request instanceof Request.Read) {
-            operation = Authorizer.Operation.READ;
-        } else if (request instanceof Request.NextEvents) {
-            operation = Authorizer.Operation.SUBSCRIBE;
-        }
-        boolean any = request instanceof Request.Describe;
-        boolean allowed =
-                any
-                        ? Stream.of(Authorizer.Operation.values())
-                                .anyMatch(each -> server.allows(client, group, each))
-                        : server.allows(client, group, operation);
-        if (!allowed) {
-            throw new NotDone(
-                    NotDone.Reason.REFUSED,
-                    "client "
-                            + client
-                            + " is not authorized for "
-                            + (any ? "any operation" : operation.name())
-                            + " on group "
-                            + group
-                            + "; nothing was done. Check its certificate or token");
-        }
+        Request.ToGroup admitted = authorizer.authorize(request);
         authorized = true;
+        return admitted;
     }
 
     private void admit(Request.ToGroup request, ServedGroup served) {

@@ -168,15 +168,6 @@ final class ServerRuntime {
         return connections.remove(connection);
     }
 
-    boolean allows(ClientIdentity client, String group, Authorizer.Operation operation) {
-        try {
-            return security.authorizer().allows(client, group, operation);
-        } catch (RuntimeException e) {
-            warn("the authorizer failed, so a request of client " + client + " is denied", e);
-            return false;
-        }
-    }
-
     void requireOpen() {
         if (closing.get()) {
             throw closingFailure();

@@ -1,0 +1,126 @@
+package dev.lockstep.raft.client;
+
+import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SessionCommand;
+import dev.lockstep.raft.spi.AccessPolicy;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Applies an {@link Authorizer} to the requests of one client. */
+final class RequestAuthorizer {
+    private final Authorizer authorizer;
+    private final ClientIdentity client;
+    private final BiConsumer<String, Throwable> warnings;
+
+    RequestAuthorizer(
+            Authorizer authorizer, ClientIdentity client, BiConsumer<String, Throwable> warnings) {
+        this.authorizer = authorizer;
+        this.client = client;
+        this.warnings = warnings;
+    }
+
+    /** Returns the request to run, whose command a policy may have changed, or throws NotDone. */
+    Request.ToGroup authorize(Request.ToGroup request) {
+        AccessPolicy policy = null;
+        Request.ToGroup admitted = null;
+        try {
+            policy = authorizer.policy(client, request.group());
+            if (policy != null) {
+                admitted = admit(policy, request);
+            } else if (allows(request)) {
+                admitted = request;
+            }
+        } catch (RuntimeException e) {
+            warn(e);
+        }
+        if (admitted != null) {
+            return admitted;
+        }
+        throw new NotDone(
+                NotDone.Reason.REFUSED,
+                "client "
+                        + client
+                        + " is not authorized for "
+                        + (policy == null ? "" : "this ")
+                        + (request instanceof Request.Describe
+                                ? "any operation"
+                                : operationOf(request).name())
+                        + " on group "
+                        + request.group()
+                        + "; nothing was done. Check its "
+                        + (policy == null ? "certificate or token" : "access policy"));
+    }
+
+    private boolean allows(Request.ToGroup request) {
+        return request instanceof Request.Describe
+                ? Stream.of(Authorizer.Operation.values())
+                        .anyMatch(each -> allows(request.group(), each))
+                : allows(request.group(), operationOf(request));
+    }
+
+    private boolean allows(String group, Authorizer.Operation operation) {
+        try {
+            return authorizer.allows(client, group, operation);
+        } catch (RuntimeException e) {
+            warn(e);
+            return false;
+        }
+    }
+
+    private void warn(RuntimeException cause) {
+        warnings.accept(
+                "the authorizer failed, so a request of client " + client + " is denied", cause);
+    }
+
+    private static Authorizer.Operation operationOf(Request.ToGroup request) {
+        if (request instanceof Request.Read) {
+            return Authorizer.Operation.READ;
+        }
+        if (request instanceof Request.NextEvents) {
+            return Authorizer.Operation.SUBSCRIBE;
+        }
+        return Authorizer.Operation.PROPOSE;
+    }
+
+    private static Request.@Nullable ToGroup admit(AccessPolicy policy, Request.ToGroup request) {
+        if (request instanceof Request.Propose plain) {
+            Payload command = policy.admit(plain.command());
+            return command == null
+                    ? null
+                    : new Request.Propose(plain.group(), 0, command)
+                            .at(plain.epoch(), plain.stream(), plain.position(), plain.after());
+        }
+        if (request instanceof Request.ProposeOnce once) {
+            return policy.allowsSessions() ? admit(policy, once) : null;
+        }
+        boolean allowed;
+        if (request instanceof Request.Read read) {
+            allowed = policy.allowsQuery(read.query());
+        } else if (request instanceof Request.NextEvents events) {
+            allowed = policy.allowsEvents(events.prefix());
+        } else if (request instanceof Request.OpenSession
+                || request instanceof Request.KeepAlive
+                || request instanceof Request.CloseSession) {
+            allowed = policy.allowsSessions();
+        } else {
+            allowed = request instanceof Request.Describe;
+        }
+        return allowed ? request : null;
+    }
+
+    private static Request.@Nullable ToGroup admit(AccessPolicy policy, Request.ProposeOnce once) {
+        SessionCommand sent = once.command();
+        Payload command = policy.admit(sent.command());
+        if (command == null) {
+            return null;
+        }
+        var admitted =
+                new SessionCommand(
+                        sent.session(), sent.sequence(), sent.lowestUnanswered(), command);
+        return new Request.ProposeOnce(once.group(), admitted)
+                .at(once.epoch(), once.stream(), once.position(), once.after());
+    }
+}

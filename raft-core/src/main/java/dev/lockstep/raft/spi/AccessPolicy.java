@@ -1,0 +1,28 @@
+package dev.lockstep.raft.spi;
+
+import dev.lockstep.raft.model.Payload;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides from their content which requests one remote client may make to one group. Called on the
+ * server's network thread, so it must be fast and must not block. An exception denies the request.
+ */
+public interface AccessPolicy {
+    /**
+     * Checks a command, whether or not it is sent in a session.
+     *
+     * @return the command to propose, or null to deny it. To let the state machine enforce a rule
+     *     that depends on its state, return the command with the client's name added. Every host
+     *     must return the same for a retry
+     */
+    @Nullable Payload admit(Payload command);
+
+    /** Returns whether the client may run a query, at any read level. */
+    boolean allowsQuery(Payload query);
+
+    /** Returns whether the client may receive the events of every topic that has this prefix. */
+    boolean allowsEvents(String topicPrefix);
+
+    /** Returns whether the client may open, keep alive and close sessions. */
+    boolean allowsSessions();
+}
