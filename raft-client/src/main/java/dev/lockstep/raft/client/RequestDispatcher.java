@@ -59,7 +59,8 @@ final class RequestDispatcher {
             BiConsumer<Long, Response> responses) {
         this.server = server;
         this.client = client;
-        this.authorizer = new RequestAuthorizer(server.security().authorizer(), client, server::warn);
+        this.authorizer =
+                new RequestAuthorizer(server.security().authorizer(), client, server::warn);
         this.quota = quota;
         this.memory = memory;
         this.responses = responses;

@@ -4,6 +4,7 @@ import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
+import dev.lockstep.raft.coordination.client.MemberLevels;
 import dev.lockstep.raft.coordination.client.QuotaKeeper;
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
 import dev.lockstep.raft.coordination.state.LeaseTable;
@@ -283,9 +284,11 @@ public final class Coordination implements AutoCloseable {
         }
 
         Coordination member(RaftGroup replica, CoordinationMachine machine) {
-            machine.features().watch(replica::featureLevels);
             Coordination coordination = new Coordination(this, replica, replica, machine.quota());
             Connection connection = coordination.connection;
+            MemberLevels levels = new MemberLevels(connection, replica);
+            machine.features().watch(levels);
+            connection.loop().execute(levels::run);
             connection.loop().execute(new LeaseReaper(connection, replica, machine.leases())::run);
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
             Connection.always(replica.stopped(), coordination::startClosing);

@@ -4,7 +4,6 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,14 +14,23 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FeatureGate {
     private volatile int appliedLevel;
-    private volatile @Nullable Supplier<Map<NodeId, Integer>> memberLevels;
+    private volatile @Nullable Members members;
 
-    /**
-     * Sets the source of the members' levels, which returns an empty map while the members are not
-     * known. Without a source, the machine belongs to no group and accepts every level.
-     */
-    public void watch(Supplier<Map<NodeId, Integer>> levels) {
-        memberLevels = levels;
+    /** This host's knowledge of the group's members. Called on any thread. */
+    @FunctionalInterface
+    public interface Members {
+        /** Returns each member's feature level, or an empty map if the members are not known. */
+        Map<NodeId, Integer> levels();
+
+        /** Returns whether a short wait is unlikely to raise these levels or the applied one. */
+        default boolean areSettled(Map<NodeId, Integer> levels) {
+            return true;
+        }
+    }
+
+    /** Sets the members. Without them, the machine belongs to no group and accepts every level. */
+    public void watch(Members source) {
+        members = source;
     }
 
     /** Returns the highest feature level of the applied commands. */
@@ -35,28 +43,41 @@ public final class FeatureGate {
         appliedLevel = level;
     }
 
-    /** Throws {@link NotDone} if a member may be unable to apply a command of this level. */
+    /**
+     * Throws {@link NotDone} if a member may be unable to apply a command of this level. Clients
+     * retry the reason {@code BEHIND}, but not {@code REFUSED}.
+     */
     void checkProposal(int level) {
-        Supplier<Map<NodeId, Integer>> source = memberLevels;
-        if (level <= appliedLevel || source == null) {
+        if (level <= appliedLevel) {
             return;
         }
-        Map<NodeId, Integer> levels = source.get();
+        Members source = members;
+        if (source == null) {
+            return;
+        }
+        Map<NodeId, Integer> levels = source.levels();
         List<NodeId> older =
                 levels.keySet().stream().filter(n -> levels.getOrDefault(n, 0) < level).toList();
-        if (levels.isEmpty() || !older.isEmpty()) {
+        if (!levels.isEmpty() && older.isEmpty()) {
+            return;
+        }
+        String need = "this operation needs feature level " + level + " on every member, but ";
+        if (levels.isEmpty() || !source.areSettled(levels)) {
+            throw new NotDone(
+                    NotDone.Reason.BEHIND,
+                    need
+                            + "this host has yet to catch up or to learn the level of "
+                            + (levels.isEmpty() ? "the members" : older)
+                            + "; nothing was done. Try again");
+        }
+        if (level > appliedLevel) { // the replica may have caught up since the first check
             throw new NotDone(
                     NotDone.Reason.REFUSED,
-                    "this operation needs feature level "
-                            + level
-                            + " on every member, but "
-                            + (levels.isEmpty()
-                                    ? "this host does not know the committed membership yet"
-                                    : "the members "
-                                            + older
-                                            + " run an older version of Lockstep or have not been"
-                                            + " reached")
-                            + "; nothing was done. Upgrade, start or remove them, and try again");
+                    need
+                            + "the members "
+                            + older
+                            + " run an older version of Lockstep or have not been reached; nothing"
+                            + " was done. Upgrade, start or remove them, and try again");
         }
     }
 }

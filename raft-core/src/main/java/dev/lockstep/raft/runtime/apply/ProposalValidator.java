@@ -27,7 +27,9 @@ public final class ProposalValidator {
             machine.validateProposal(command);
             return null;
         } catch (Throwable e) {
-            if (e instanceof NotDone explained && explained.reason() == NotDone.Reason.REFUSED) {
+            if (e instanceof NotDone explained
+                    && (explained.reason() == NotDone.Reason.REFUSED
+                            || explained.reason() == NotDone.Reason.BEHIND)) {
                 return explained;
             }
             // Malformed input can exhaust a decoder's stack or heap. No state has changed, so
