@@ -5,5 +5,6 @@ module dev.lockstep.raft.coordination {
     requires static org.jspecify;
 
     exports dev.lockstep.raft.coordination;
+    exports dev.lockstep.raft.coordination.inspect;
     exports dev.lockstep.raft.coordination.map;
 }

@@ -86,6 +86,11 @@ public final class RaftHost implements AutoCloseable {
         return runtime.memory();
     }
 
+    /** Returns this host's metrics, to which code that runs on the host can add measurements. */
+    public RaftMetrics metrics() {
+        return runtime.metrics();
+    }
+
     /**
      * Sets an attribute of this host, such as an address or a zone, and sends it to all other hosts
      * in the background. Attributes are not persisted.

@@ -317,6 +317,10 @@ public final class HostRuntime {
         return attributes;
     }
 
+    public RaftMetrics metrics() {
+        return metrics;
+    }
+
     public MemoryBudget memory() {
         return memory;
     }

@@ -116,6 +116,20 @@ public interface RaftMetrics {
     default void membersChanged(GroupId group, Set<NodeId> nodes) {}
 
     /**
+     * Records the end of this process's wait for a lock of a coordination group.
+     *
+     * @param kind {@code LOCK}, {@code READ_WRITE_LOCK}, {@code SEMAPHORE} or {@code ELECTION}
+     * @param acquired false if the wait timed out, was cancelled or failed
+     */
+    default void lockWaited(GroupId group, String kind, boolean acquired, long nanos) {}
+
+    /** Records that this process has lost a lease, with its locks and keys. */
+    default void leaseLost(GroupId group) {}
+
+    /** Records that this host, as the leader, has ended any client's lease for lack of renewal. */
+    default void leaseExpired(GroupId group) {}
+
+    /**
      * Records a fault: a replica has halted or is not the member that its group expects, or the
      * disk is full.
      */

@@ -43,10 +43,12 @@ public final class CoordinationMachine implements PublishingStateMachine {
 
     public CoordinationMachine() {
         structures.put(Wire.LEASES, leases);
-        structures.put(Wire.PERMITS, new PermitTable());
+        PermitTable permits = new PermitTable();
+        structures.put(Wire.PERMITS, permits);
         structures.put(MapFormat.ID, new MapTable());
         structures.put(CounterTable.ID, new CounterTable());
         structures.put(BucketTable.ID, buckets);
+        structures.put(InspectionFormat.ID, new Inspection(leases, permits));
     }
 
     public LeaseTable leases() {
@@ -84,6 +86,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
             case Wire.LEASES -> operation != LeaseTable.GRANT;
             case Wire.PERMITS ->
                     operation == PermitTable.RELEASE || operation == PermitTable.DOWNGRADE;
+            case InspectionFormat.ID -> true;
             default -> command.byteAt(0) == Quota.ID;
         };
     }

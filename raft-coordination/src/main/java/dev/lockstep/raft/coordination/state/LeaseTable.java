@@ -9,9 +9,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 
 /**
  * The leases of a group. The table holds no time: the leader measures how long a renewal count
@@ -32,16 +35,41 @@ public final class LeaseTable implements Structure {
     /** A row, its map entry and the leader's countdown. */
     private static final int LEASE_BYTES = 200;
 
+    private static final int REVOKED_BYTES = 64;
+
     private final AtomicLong heapBytes = new AtomicLong();
-    private final Map<Long, Row> leases = new ConcurrentSkipListMap<>();
-    private final Map<Long, Row> view = Collections.unmodifiableMap(leases);
+    private final NavigableMap<Long, Row> leases = new ConcurrentSkipListMap<>();
+    private final NavigableMap<Long, Row> view = Collections.unmodifiableNavigableMap(leases);
+
+    /** The leases that an operator has revoked. They are not renewed, and so expire. */
+    private final Set<Long> revoked = new TreeSet<>();
+
+    private volatile LongConsumer expiryListener = term -> {};
 
     /** One lease. */
     public record Row(long id, long ttlMillis, long renewals) {}
 
     /** Returns the leases by ID. Any thread may read the result. */
-    public Map<Long, Row> view() {
+    public NavigableMap<Long, Row> view() {
         return view;
+    }
+
+    /** Sets a listener that gets the term of each expiry, on the thread that applies it. */
+    public void onExpiry(LongConsumer listener) {
+        expiryListener = listener;
+    }
+
+    /** Refuses a lease's renewals from now on, and returns whether it exists. */
+    boolean refuseRenewals(long id) {
+        boolean exists = leases.containsKey(id);
+        if (exists && revoked.add(id)) {
+            heapBytes.addAndGet(REVOKED_BYTES);
+        }
+        return exists;
+    }
+
+    boolean isRevoked(long id) {
+        return revoked.contains(id);
     }
 
     public static Duration checkTtl(Duration ttl) {
@@ -114,7 +142,7 @@ public final class LeaseTable implements Structure {
             List<Long> missing = new ArrayList<>();
             for (long id : ids) {
                 Row row = leases.get(id);
-                if (row == null) {
+                if (row == null || isRevoked(id)) {
                     missing.add(id);
                 } else {
                     leases.put(id, new Row(id, row.ttlMillis(), row.renewals() + 1));
@@ -137,6 +165,7 @@ public final class LeaseTable implements Structure {
                 if (term == context.command().position().term()
                         && row.equals(leases.get(row.id()))) {
                     context.endLease(row.id());
+                    expiryListener.accept(term);
                 }
             }
             return Payload.EMPTY;
@@ -153,6 +182,9 @@ public final class LeaseTable implements Structure {
         if (leases.remove(lease) != null) {
             heapBytes.addAndGet(-LEASE_BYTES);
         }
+        if (revoked.remove(lease)) {
+            heapBytes.addAndGet(-REVOKED_BYTES);
+        }
     }
 
     @Override
@@ -164,8 +196,20 @@ public final class LeaseTable implements Structure {
     @Override
     public void restore(DataInputStream in) throws IOException {
         leases.clear();
+        revoked.clear();
         readRows(in).forEach(row -> leases.put(row.id(), row));
         heapBytes.set((long) leases.size() * LEASE_BYTES);
+    }
+
+    @Override
+    public SnapshotSource snapshotExtension() {
+        List<Long> ids = List.copyOf(revoked);
+        return out -> Wire.writeLongs(out, ids);
+    }
+
+    @Override
+    public void restoreExtension(DataInputStream in) throws IOException {
+        Wire.readLongs(in).forEach(this::refuseRenewals);
     }
 
     private static void writeRows(DataOutputStream out, List<Row> rows) throws IOException {

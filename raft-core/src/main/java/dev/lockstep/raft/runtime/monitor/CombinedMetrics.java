@@ -124,6 +124,24 @@ public final class CombinedMetrics implements RaftMetrics {
     }
 
     @Override
+    public void lockWaited(GroupId group, String kind, boolean acquired, long nanos) {
+        first.lockWaited(group, kind, acquired, nanos);
+        second.lockWaited(group, kind, acquired, nanos);
+    }
+
+    @Override
+    public void leaseLost(GroupId group) {
+        first.leaseLost(group);
+        second.leaseLost(group);
+    }
+
+    @Override
+    public void leaseExpired(GroupId group) {
+        first.leaseExpired(group);
+        second.leaseExpired(group);
+    }
+
+    @Override
     public void faulted(Fault.Code code) {
         first.faulted(code);
         second.faulted(code);

@@ -186,6 +186,33 @@ public final class GuardedMetrics implements RaftMetrics {
     }
 
     @Override
+    public void lockWaited(GroupId group, String kind, boolean acquired, long nanos) {
+        try {
+            metrics.lockWaited(group, kind, acquired, nanos);
+        } catch (Throwable e) {
+            threw(e);
+        }
+    }
+
+    @Override
+    public void leaseLost(GroupId group) {
+        try {
+            metrics.leaseLost(group);
+        } catch (Throwable e) {
+            threw(e);
+        }
+    }
+
+    @Override
+    public void leaseExpired(GroupId group) {
+        try {
+            metrics.leaseExpired(group);
+        } catch (Throwable e) {
+            threw(e);
+        }
+    }
+
+    @Override
     public void faulted(Fault.Code code) {
         try {
             metrics.faulted(code);

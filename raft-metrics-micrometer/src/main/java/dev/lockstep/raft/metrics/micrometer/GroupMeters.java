@@ -37,6 +37,7 @@ final class GroupMeters {
     final Counter snapshotsTaken;
     final Counter snapshotsFailed;
     final Counter snapshotsInstalled;
+    final LockMeters locks;
     private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
     private final Map<String, Counter> refused = new ConcurrentHashMap<>();
 
@@ -68,6 +69,7 @@ final class GroupMeters {
 
     GroupMeters(Registered registered) {
         this.registered = registered;
+        locks = new LockMeters(registered);
         commit = registered.timer("lockstep.commit", "Time from append to commit on the leader");
         applyWait =
                 registered.timer(

@@ -247,6 +247,21 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     }
 
     @Override
+    public void lockWaited(GroupId group, String kind, boolean acquired, long nanos) {
+        of(group, target -> target.locks.waited(kind, acquired, nanos));
+    }
+
+    @Override
+    public void leaseLost(GroupId group) {
+        of(group, target -> target.locks.leaseLost());
+    }
+
+    @Override
+    public void leaseExpired(GroupId group) {
+        of(group, target -> target.locks.leaseExpired());
+    }
+
+    @Override
     public void faulted(Fault.Code code) {
         host.count("lockstep.faults", "Faults reported", "code", code.name());
     }
@@ -295,6 +310,22 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
         /** Creates the metrics and registers the host's timers and summaries. */
         public MicrometerMetrics build() {
             return new MicrometerMetrics(this);
+        }
+
+        /**
+         * Creates metrics for a process without a host, to pass to {@code
+         * Coordination.Builder.metrics}. They have only the meters of locks and leases.
+         */
+        public RaftMetrics buildForClient() {
+            Tags tags = Tags.of("node", node);
+            boolean tagged = tagsGroups;
+            boolean buckets = histograms;
+            return new ClientMetrics(
+                    group ->
+                            new Registered(
+                                    registry,
+                                    tagged ? tags.and("group", group.name()) : tags,
+                                    buckets));
         }
     }
 }

@@ -273,6 +273,9 @@ class MicrometerMetricsTest {
         first.faulted(Fault.Code.BUG);
         first.peerRefused(Fault.Code.WRONG_PEER);
         first.loopStalled("log");
+        first.lockWaited(groups.get(0).id(), "LOCK", true, 1);
+        first.leaseLost(groups.get(0).id());
+        first.leaseExpired(groups.get(0).id());
 
         List<String> documented =
                 Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
