@@ -289,7 +289,7 @@ public final class Coordination implements AutoCloseable {
             MemberLevels levels = new MemberLevels(connection, replica);
             machine.features().watch(levels);
             connection.loop().execute(levels::run);
-            connection.loop().execute(new LeaseReaper(connection, replica, machine.leases())::run);
+            new LeaseReaper(connection, replica, machine.leases()).start();
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
             Connection.always(replica.stopped(), coordination::startClosing);
             return coordination;

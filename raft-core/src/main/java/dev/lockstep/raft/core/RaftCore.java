@@ -130,6 +130,8 @@ public final class RaftCore {
             messages.receive(received.from(), received.message());
         } else if (event instanceof Event.Propose propose) {
             roles.current().onPropose(propose.ticket(), propose.kind(), propose.payload());
+        } else if (event instanceof Event.ProposeUrgent urgent) {
+            roles.current().onProposeUrgent(urgent.ticket(), urgent.command());
         } else if (event instanceof Event.Read read) {
             roles.current().onRead(Ticket.local(read.id()), read.byLease());
         } else if (event instanceof Event.Transfer transfer) {

@@ -22,6 +22,12 @@ import dev.lockstep.raft.model.Payload;
 public record ForwardProposal(
         long term, long id, EntryKind kind, Payload payload, long stream, long position, long after)
         implements Message {
+    /**
+     * The stream of urgent commands, which have no order and pass the leader's queue. Their
+     * position is 0, so an earlier version treats them as ordinary commands.
+     */
+    public static final long URGENT_STREAM = Long.MIN_VALUE;
+
     /** Creates a message that belongs to no stream. */
     public ForwardProposal(long term, long id, EntryKind kind, Payload payload) {
         this(term, id, kind, payload, 0, 0, 0);
@@ -30,6 +36,11 @@ public record ForwardProposal(
     /** Creates a message that forwards an {@link EntryKind#COMMAND}. */
     public ForwardProposal(long term, long id, Payload payload) {
         this(term, id, EntryKind.COMMAND, payload);
+    }
+
+    /** Returns whether this command belongs to {@link #URGENT_STREAM}. */
+    public boolean isUrgent() {
+        return stream == URGENT_STREAM && kind == EntryKind.COMMAND;
     }
 
     public ForwardProposal {

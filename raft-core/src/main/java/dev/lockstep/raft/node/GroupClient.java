@@ -59,6 +59,19 @@ public interface GroupClient {
     CompletableFuture<Payload> propose(Payload command);
 
     /**
+     * Replicates a keep-alive like {@link #propose}, but ahead of the calls that are queued here or
+     * on the leader. The command has no order among other commands. A host gives it priority only
+     * if {@link dev.lockstep.raft.spi.StateMachine#isEssential} accepts it.
+     *
+     * <p>The future bypasses the callback executor and may complete on an I/O thread. <b>A
+     * dependent stage that blocks stalls the whole host or client.</b> The default calls {@link
+     * #propose}, so a wrapper around another client should forward this method.
+     */
+    default CompletableFuture<Payload> proposeUrgent(Payload command) {
+        return propose(command);
+    }
+
+    /**
      * Opens a client session, in which retried commands are deduplicated.
      *
      * @return a future that completes with the session, or fails with {@link NotDone} ({@code

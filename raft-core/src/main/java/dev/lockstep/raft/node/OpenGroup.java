@@ -55,6 +55,11 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
+    public CompletableFuture<Payload> proposeUrgent(Payload command) {
+        return failStop.call(() -> handle.proposeUrgent(command));
+    }
+
+    @Override
     public CompletableFuture<RaftSession> openSession() {
         return failStop.call(() -> handle.openSession(OpenSession::new));
     }

@@ -67,13 +67,14 @@ public interface StateMachine {
     default void validateProposal(Payload command) {}
 
     /**
-     * Returns whether a command should be accepted although the host is short of memory, such as
-     * the renewal of a lease. Such commands have a small allowance of their own, and fail with
-     * {@code Overloaded} beyond it. The default is false. A wrapper around another state machine
-     * should forward this method.
+     * Returns whether a command should be accepted although the host is overloaded, such as the
+     * renewal of a lease. Such commands have a small allowance of their own, and fail with {@code
+     * Overloaded} beyond it. The default is false. A wrapper around another state machine should
+     * forward this method.
      *
-     * <p>It is called only for commands of at most 1 KiB that would otherwise be refused. <b>It
-     * runs on any thread, so it must not use the state.</b> An exception counts as false.
+     * <p>It is called only for commands of at most 1 KiB that are urgent or would otherwise be
+     * refused. <b>It runs on any thread, so it must not use the state.</b> An exception counts as
+     * false.
      *
      * @param command the payload that {@link #apply} would receive
      */

@@ -7,12 +7,12 @@ import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -31,7 +31,10 @@ public final class Acquisitions {
     private final Connection connection;
     private final LeaseKeeper keeper;
     private final Duration ttl;
-    private final Map<Long, Acquisition> active = new LinkedHashMap<>();
+
+    /** By sequence number. The loop for loss notifications also reads it. */
+    private final Map<Long, Acquisition> active = new ConcurrentSkipListMap<>();
+
     private final NavigableSet<Long> unanswered = new TreeSet<>();
     private long nextSequence = 1;
     private @Nullable KeptLease lease;
@@ -168,12 +171,24 @@ public final class Acquisitions {
                     keeper.loseEnded();
                 });
         feed.start();
+        Connection.always(granted.lost(), () -> reportLoss(granted));
         granted.onLoss =
                 () -> {
                     feed.close();
                     leaseLost();
                 };
         List.copyOf(active.values()).forEach(acquisition -> send(acquisition, granted));
+    }
+
+    /**
+     * Tells the holders on the loop for loss notifications, because the loop may have a backlog.
+     */
+    private void reportLoss(KeptLease lost) {
+        for (Acquisition acquisition : active.values()) {
+            if (acquisition.token > 0 && lost.equals(acquisition.lease) && !acquisition.released) {
+                acquisition.lost.complete(null);
+            }
+        }
     }
 
     private void leaseLost() {

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * A client's access to its group and its threads. Thread-safe.
  *
  * <p>Protocol state is confined to {@link #loop}, which never runs application code. Callbacks have
- * a second loop, and loss notifications a third, so that a slow callback delays neither keep-alives
- * nor the news of a loss.
+ * a second loop, loss notifications a third and keep-alives a fourth, so that neither a slow
+ * callback nor a burst of calls delays a keep-alive or the news of a loss.
  */
 public final class Connection {
     static final long RETRY_WINDOW_NANOS = 10_000_000_000L;
@@ -43,6 +43,7 @@ public final class Connection {
     private final Executor dispatcher;
     private final EventLoop callbacks;
     private final EventLoop losses;
+    private final EventLoop leaseLoop;
     private final SessionChannel session;
 
     @SuppressWarnings("ThreadLocalUsage") // each connection has its own order
@@ -70,6 +71,7 @@ public final class Connection {
         }
         callbacks = loops.loop("coordination-callbacks");
         losses = loops.loop("coordination-losses");
+        leaseLoop = loops.loop("coordination-leases");
         session = new SessionChannel(this);
     }
 
@@ -83,6 +85,11 @@ public final class Connection {
 
     public EventLoop loop() {
         return loop;
+    }
+
+    /** Returns the loop that renews and expires leases. No call of the application runs on it. */
+    public EventLoop leaseLoop() {
+        return leaseLoop;
     }
 
     /** Submits a non-blocking task to the loop, which may run it on the calling thread. */
@@ -325,6 +332,7 @@ public final class Connection {
     }
 
     public void stopLoops() {
+        leaseLoop.close();
         losses.close();
         callbacks.close();
         loop.close();

@@ -6,9 +6,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The holder's view of a lease. Public methods are thread-safe; the rest is confined to the loop.
- */
+/** The holder's view of a lease. Its methods are thread-safe. */
 public final class KeptLease {
     private final long id;
     private final Duration ttl;
@@ -16,9 +14,14 @@ public final class KeptLease {
     private final CompletableFuture<Void> lost = new CompletableFuture<>();
     private long deadlineNanos;
     private boolean valid = true;
+    private boolean ended;
 
     final LeaseChannel channel;
+
+    /** Confined to the lease loop. */
     long renewAtNanos;
+
+    /** Confined to the loop. */
     Runnable onLoss = () -> {};
 
     KeptLease(long id, LeaseChannel channel, Duration ttl, Clock clock, long sentNanos) {
@@ -64,8 +67,12 @@ public final class KeptLease {
         connection.origins().recordIfUnknown(id, channel.seenFrom(connection.group()));
     }
 
-    synchronized void invalidate() {
+    /** Invalidates the lease, and returns whether this is the first such call. */
+    synchronized boolean end() {
+        boolean first = !ended;
+        ended = true;
         valid = false;
+        return first;
     }
 
     synchronized long deadlineNanos() {

@@ -30,6 +30,9 @@ final class LeaseChannel {
     private final @Nullable RaftSession session;
     private volatile boolean ended;
 
+    /** Whether the session has been seen in the history that upgraded hosts report. */
+    private volatile boolean sessionInHistory;
+
     private LeaseChannel(GroupClient group, GroupClient pinned, @Nullable RaftSession session) {
         this.group = group;
         this.pinned = pinned;
@@ -79,6 +82,25 @@ final class LeaseChannel {
     /** Makes one attempt at a command, and returns the body of its response. */
     CompletableFuture<Payload> propose(Payload command) {
         return body(send(command));
+    }
+
+    /**
+     * Makes one attempt at a renewal, ahead of the client's other calls unless it needs a session.
+     */
+    CompletableFuture<Payload> renew(List<Long> ids) {
+        Payload command = LeaseTable.renew(ids);
+        if (session == null || sessionInHistory) {
+            return body(pinned.proposeUrgent(command));
+        }
+        boolean hasHistory = history() != null;
+        return propose(command)
+                .thenApply(
+                        response -> {
+                            if (hasHistory) {
+                                sessionInHistory = true;
+                            }
+                            return response;
+                        });
     }
 
     /** Makes one attempt, which is not sent once the caller's future is done. */

@@ -1,25 +1,22 @@
 package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.state.LeaseTable;
-import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.HistoryChanged;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.Clock;
-import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Grants a client's leases, renews them in batches with one timer, and detects their loss. */
+/** Grants a client's leases and ends them. Confined to the loop unless noted. */
 public final class LeaseKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseKeeper.class);
 
@@ -27,12 +24,12 @@ public final class LeaseKeeper {
     private final Clock clock;
     private final Map<Long, KeptLease> leases = new LinkedHashMap<>();
     private @Nullable CompletableFuture<LeaseChannel> channel;
-    private EventLoop.@Nullable Cancellation timer;
-    private long timerNanos;
+    private final LeaseRenewer renewer;
 
     public LeaseKeeper(Connection connection) {
         this.connection = connection;
         clock = connection.clock();
+        renewer = new LeaseRenewer(connection, this::lose);
     }
 
     /** Grants a lease. A retry may leave an unused lease behind, which expires. Thread-safe. */
@@ -86,15 +83,21 @@ public final class LeaseKeeper {
                                                 + ttl
                                                 + "); retry, or use a longer TTL");
                             }
-                            return CompletableFuture.completedFuture(
-                                    new KeptLease(id.asLong(), open, ttl, clock, sentNanos));
+                            KeptLease lease =
+                                    new KeptLease(id.asLong(), open, ttl, clock, sentNanos);
+                            renewer.add(lease); // now, because the loop may have a backlog
+                            return CompletableFuture.completedFuture(lease);
                         });
     }
 
     private KeptLease keep(KeptLease lease) {
         leases.put(lease.id(), lease);
         connection.origins().record(lease.id(), lease.channel);
-        wakeAt(lease.renewAtNanos);
+        if (!lease.isValid()) {
+            connection
+                    .loop()
+                    .execute(() -> lose(lease)); // the renewer may have reported it already
+        }
         return lease;
     }
 
@@ -104,7 +107,8 @@ public final class LeaseKeeper {
         CompletableFuture<Payload> revoked =
                 connection.call(
                         () -> {
-                            lease.invalidate();
+                            lease.end();
+                            renewer.remove(lease);
                             leases.remove(lease.id(), lease);
                             Payload command = LeaseTable.revoke(List.of(lease.id()));
                             return Retry.startAfterWrites(
@@ -154,75 +158,12 @@ public final class LeaseKeeper {
         }
     }
 
-    private void wakeAt(long nanos) {
-        if (timer != null) {
-            if (timerNanos - nanos <= 0) {
-                return;
-            }
-            timer.cancel();
-        }
-        timerNanos = nanos;
-        timer = connection.loop().at(nanos, this::tick);
-    }
-
-    private void tick() {
-        timer = null;
-        loseEnded();
-        long now = clock.nanoTime();
-        List<KeptLease> due = new ArrayList<>();
-        int lost = 0;
-        for (KeptLease lease : List.copyOf(leases.values())) {
-            if (!lease.isValid()) {
-                lose(lease);
-                lost++;
-                continue;
-            }
-            // Renewing slightly early merges batches. A retry does not wait for the last attempt,
-            // which may outlast the lease.
-            long retryNanos = lease.ttl().toNanos() / 10;
-            if (lease.renewAtNanos - now < retryNanos / 2) {
-                due.add(lease);
-                lease.renewAtNanos = now + retryNanos;
-            }
-            wakeAt(lease.renewAtNanos);
-            wakeAt(lease.deadlineNanos());
-        }
-        batches(due).forEach(batch -> renew(batch, now));
-        if (lost > 0) {
-            LOG.warn(
-                    "Lost {} lease(s) in group {}, with their locks and keys: no keep-alive was acknowledged in time",
-                    lost,
-                    connection.group().id());
-        }
-    }
-
-    /** Valid leases share one channel, because a new one opens only after the last has ended. */
-    private void renew(List<KeptLease> batch, long sentNanos) {
-        LeaseChannel shared = batch.get(0).channel;
-        connection.on(
-                shared.propose(LeaseTable.renew(batch.stream().map(KeptLease::id).toList())),
-                response -> {
-                    Set<Long> missing = Set.copyOf(Wire.decode(response, Wire::readLongs));
-                    for (KeptLease lease : batch) {
-                        if (missing.contains(lease.id())) {
-                            lose(lease);
-                        } else if (lease.isValid()) {
-                            lease.acknowledged(sentNanos);
-                            connection.origins().record(lease.id(), shared);
-                        }
-                    }
-                },
-                failure -> {
-                    LOG.debug("A keep-alive failed", failure);
-                    loseEnded();
-                });
-    }
-
     /** Gives a lease up. It is not revoked, so that its holder has the margin in which to stop. */
     void lose(KeptLease lease) {
-        lease.invalidate();
-        if (leases.remove(lease.id(), lease)) {
+        if (lease.end()) {
             connection.notifyLoss(lease.lost());
+        }
+        if (leases.remove(lease.id(), lease)) {
             lease.onLoss.run();
         }
     }
@@ -238,7 +179,8 @@ public final class LeaseKeeper {
         List.copyOf(leases.values()).forEach(this::lose);
         List<CompletableFuture<?>> revocations = new ArrayList<>();
         if (open != null) {
-            batches(ids).forEach(batch -> revocations.add(open.propose(LeaseTable.revoke(batch))));
+            batches(ids, LeaseTable.BATCH_SIZE)
+                    .forEach(batch -> revocations.add(open.propose(LeaseTable.revoke(batch))));
         }
         if (channel != null) {
             CompletableFuture<Void> unused = channel.thenAccept(LeaseChannel::close);
@@ -246,10 +188,10 @@ public final class LeaseKeeper {
         return CompletableFuture.allOf(revocations.toArray(CompletableFuture<?>[]::new));
     }
 
-    static <T> List<List<T>> batches(List<T> all) {
+    static <T> List<List<T>> batches(List<T> all, int size) {
         List<List<T>> batches = new ArrayList<>();
-        for (int from = 0; from < all.size(); from += LeaseTable.BATCH_SIZE) {
-            batches.add(all.subList(from, Math.min(all.size(), from + LeaseTable.BATCH_SIZE)));
+        for (int from = 0; from < all.size(); from += size) {
+            batches.add(all.subList(from, Math.min(all.size(), from + size)));
         }
         return batches;
     }

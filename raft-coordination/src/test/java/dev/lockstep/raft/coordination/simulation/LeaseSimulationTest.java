@@ -142,6 +142,33 @@ class LeaseSimulationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    void lockPassesOnWithinTwoTtlsWhileTheLeaderKeepsChanging(long seed) {
+        try (var simulation = new CoordinationSimulation(seed, MAX_DRIFT_PPM)) {
+            SimulatedClient holder = simulation.client();
+            SimulatedClient other = simulation.client();
+            Permit live =
+                    other.call(() -> other.join(other.coordination().lock("b").acquireAsync()));
+            CompletableFuture<Void> lost = acquire(holder).lost();
+            var successor = Primitive.LOCK.acquire(simulation.client(), 1);
+            var toldFirst = successor.thenApply(permit -> lost.isDone());
+            simulation.pass(simulation.upTo(LEASE_TTL));
+            holder.link.cut();
+            long deadline = simulation.now() + LEASE_TTL.toNanos() * 5 / 2;
+            while (!successor.isDone() && simulation.now() < deadline) {
+                for (SimulatedNode node : simulation.nodes) {
+                    if (node.isLeader()) {
+                        var unused = node.group.transferLeadership(null);
+                    }
+                }
+                simulation.pass(LEASE_TTL.dividedBy(4));
+            }
+            assertThat(toldFirst).isCompletedWithValue(true);
+            assertThat(live.isHeld()).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
     void fullRestartRenewsALeaseOnceBeforeItExpires(long seed) {
         try (var simulation = new CoordinationSimulation(seed, 0)) {
             SimulatedClient holder = simulation.client(DEFAULT_TTL);

@@ -86,6 +86,9 @@ public sealed interface Event {
         }
     }
 
+    /** A client proposes a keep-alive, which may exceed the leader's limits slightly. */
+    record ProposeUrgent(Ticket ticket, Payload command) implements Event {}
+
     /**
      * Clients request a read index. One id covers a batch of reads.
      *

@@ -396,6 +396,15 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onPropose(Ticket ticket, EntryKind kind, Payload payload) {
+        admit(ticket, kind, payload, 0);
+    }
+
+    @Override
+    public void onProposeUrgent(Ticket ticket, Payload command) {
+        admit(ticket, EntryKind.COMMAND, command, Allowance.bytes(state.env.options()));
+    }
+
+    private void admit(Ticket ticket, EntryKind kind, Payload payload, long allowanceBytes) {
         if (defersProposals()) {
             // The proposal is retried at the successor, or here if the transfer fails.
             super.onPropose(ticket, kind, payload);
@@ -405,7 +414,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.DISK_FULL));
             return;
         }
-        if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size())) {
+        if (isOverloadedBy((long) Entry.OVERHEAD_BYTES + payload.size() - allowanceBytes)) {
             state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.OVERLOADED));
             return;
         }
@@ -459,7 +468,11 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onMessage(ReplicaId from, Message message) {
         if (message instanceof ForwardProposal forward) {
-            onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
+            if (forward.isUrgent()) {
+                onProposeUrgent(new Ticket(from, forward.id()), forward.payload());
+            } else {
+                onPropose(new Ticket(from, forward.id()), forward.kind(), forward.payload());
+            }
         } else if (message instanceof StateReport report) {
             comparison().report(from, report.hash());
         } else if (message instanceof RequestReadIndex request) {

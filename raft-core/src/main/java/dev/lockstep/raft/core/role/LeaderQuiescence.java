@@ -97,6 +97,7 @@ public final class LeaderQuiescence {
                     || message instanceof SleepReply);
         }
         return event instanceof Event.Propose
+                || event instanceof Event.ProposeUrgent
                 || event instanceof Event.Read
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership
@@ -111,6 +112,7 @@ public final class LeaderQuiescence {
                     || received.message() instanceof RequestReadIndex;
         }
         return event instanceof Event.Propose
+                || event instanceof Event.ProposeUrgent
                 || event instanceof Event.Read
                 || event instanceof Event.Transfer
                 || event instanceof Event.ChangeMembership;

@@ -85,6 +85,11 @@ public abstract sealed class RoleState
         state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.NO_LEADER));
     }
 
+    /** Handles a command that a leader accepts slightly beyond its limits. */
+    public void onProposeUrgent(Ticket ticket, Payload command) {
+        onPropose(ticket, EntryKind.COMMAND, command);
+    }
+
     /**
      * Handles a local or forwarded read; refuses it by default.
      *

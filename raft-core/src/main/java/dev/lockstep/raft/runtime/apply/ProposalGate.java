@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Large results narrow the window, on a follower too. A command is rejected while earlier
  * results pile up for its receiver.
  *
+ * <p>An urgent command is never held. It waits only for the window that is already in the log.
+ *
  * <p>A command that would break its sender's order is returned; see {@link AppendedStreams}.
  * Confined to the core loop.
  */
@@ -120,7 +122,9 @@ public final class ProposalGate {
             return false;
         }
         long deadlineNanos = nowNanos + timeoutNanos;
-        if (!leads() || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
+        if (!leads()
+                || message.isUrgent()
+                || (!isHolding() && mayAppend(message.kind(), deadlineNanos, nowNanos))) {
             append(from, message, message.after(), List.of());
         } else if (forwards.bytes() >= options.maxUncommittedBytes()
                 || !memory.mayHold(forwards.heapBytes(), message.kind(), message.payload())) {
@@ -140,6 +144,21 @@ public final class ProposalGate {
         } else {
             window.abandonRound();
             release(nowNanos);
+        }
+    }
+
+    /** Offers the urgent proposals to the core. Called before {@link #offer}. */
+    public void offerUrgent() {
+        if (local.hasUrgent()) {
+            local.offerUrgent(this::proposeUrgent);
+        }
+    }
+
+    private void proposeUrgent(Proposal proposal) {
+        if (leads() && !memory.mayAppend(proposal.kind, proposal.payload())) {
+            local.rejectOffered(local.outOfLogMemory());
+        } else {
+            step.accept(new Event.ProposeUrgent(Ticket.local(proposal.id()), proposal.payload()));
         }
     }
 
@@ -378,7 +397,7 @@ public final class ProposalGate {
         if (appended < proposal.after()) {
             local.offeredTooEarly(refusedLocal, core.nowNanos());
         } else if (isOvertaken(proposal.kind, proposal.position(), appended)) {
-            local.offeredTooLate();
+            local.rejectOffered(Proposals.overtaken());
         } else if (!stepInStream(event, proposal.stream(), proposal.position())) {
             refusedLocal = true;
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.core.role.Allowance;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftOptions;
@@ -102,8 +103,9 @@ final class AdmissionControl {
     }
 
     /**
-     * Like {@link #admitProposal}, for a keep-alive. It may exceed the memory budget by a small
-     * allowance, and only the leader decides whether the leader can take it.
+     * Like {@link #admitProposal}, for a keep-alive. It may exceed the memory budget and the
+     * group's limit by a small allowance, and only the leader decides whether the leader can take
+     * it.
      */
     @Nullable Overloaded admitEssential(long weight) {
         return admit(weight, true);
@@ -111,7 +113,9 @@ final class AdmissionControl {
 
     private @Nullable Overloaded admit(long weight, boolean essential) {
         Overloaded cause =
-                isCacheOverfull() ? refusal(Limit.HOST_ENTRIES) : count(weight, essential);
+                !essential && isCacheOverfull()
+                        ? refusal(Limit.HOST_ENTRIES)
+                        : count(weight, essential);
         if (cause == null) {
             unseenBytes.addAndGet(weight);
         }
@@ -132,10 +136,11 @@ final class AdmissionControl {
         }
         long before = pendingBytes.getAndAdd(weight);
         long limit = options.hostPendingBytes();
-        boolean groupIsFull = before > 0 && before + weight > options.maxPendingBytes();
+        long allowance = essential ? Allowance.bytes(options) : 0;
+        boolean groupIsFull = before > 0 && before + weight - allowance > options.maxPendingBytes();
         if (groupIsFull
-                || (before > 0 && pendingBytes.exceedsShare(limit))
-                || pendingBytes.exceedsHardLimit(limit, weight)) {
+                || (!essential && before > 0 && pendingBytes.exceedsShare(limit))
+                || pendingBytes.exceedsHardLimit(limit, weight + allowance)) {
             pendingBytes.add(-weight);
             return refusal(groupIsFull ? Limit.GROUP_PENDING : Limit.HOST_PENDING);
         }

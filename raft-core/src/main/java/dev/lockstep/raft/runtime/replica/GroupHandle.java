@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.applied.SessionCommandFormat;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.EventPage;
@@ -193,6 +194,11 @@ public final class GroupHandle implements PendingCall.Group {
         return propose(command, (index, answer) -> answer, 0, 0, 0);
     }
 
+    /** Proposes a command that passes the queues if the state machine calls it essential. */
+    public CompletableFuture<Payload> proposeUrgent(Payload command) {
+        return propose(command, (index, answer) -> answer, ForwardProposal.URGENT_STREAM, 0, 0);
+    }
+
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
         return proposeStamped(command, 0, 0, 0);
     }
@@ -218,9 +224,14 @@ public final class GroupHandle implements PendingCall.Group {
             return CompletableFuture.failedFuture(refusal);
         }
         ClientFuture<T> future = proposalFuture(mapper);
-        start(
-                new Proposal(nextId(), command, completionOf(future), deadlineNanos())
-                        .relayed(stream, position, after));
+        Proposal proposal = new Proposal(nextId(), command, completionOf(future), deadlineNanos());
+        if (stream != ForwardProposal.URGENT_STREAM) {
+            proposal.relayed(stream, position, after);
+        } else if (validator.isEssential(EntryKind.COMMAND, command)) {
+            proposal.relayed(stream, 0, 0);
+            future.bypassCallbackExecutor();
+        }
+        start(proposal);
         return future.future();
     }
 

@@ -564,13 +564,14 @@ public final class Replica implements SnapshotOwner {
             return;
         }
         proposals.resume(now);
-        if (now >= proposals.holdUntilNanos()) {
-            offering = true;
-            try {
+        offering = true;
+        try {
+            gate.offerUrgent();
+            if (now >= proposals.holdUntilNanos()) {
                 gate.offer(now);
-            } finally {
-                offering = false;
             }
+        } finally {
+            offering = false;
         }
         if (effects.role() != Role.LEADER) {
             long timeout = options.electionTimeout().toNanos() / 2;
@@ -616,7 +617,7 @@ public final class Replica implements SnapshotOwner {
             long offerNanos = Math.max(effects.retryNanos(), proposals.holdUntilNanos());
             deadline = Math.min(deadline, Math.max(offerNanos, now + 1));
         }
-        if (isLed && reads.hasFresh()) {
+        if (isLed && (reads.hasFresh() || proposals.hasUrgent())) {
             deadline = Math.min(deadline, Math.max(effects.retryNanos(), now + 1));
         }
         timer.setFor(deadline);

@@ -88,6 +88,7 @@ final class ReplicaMessages {
                 && (replica.handle.lifecycle().isClosing() || replica.core.fault() != null)) {
             replica.replies.to(from, forward.id()).notLeader(); // retry at the next leader
         } else if (message instanceof ForwardProposal forward
+                && !forward.isUrgent()
                 && replica.handle.admission().isCacheOverfull()) {
             replica.replies.to(from, forward.id()).notDone(replica.proposals.overloaded());
         } else if (message instanceof ForwardProposal forward

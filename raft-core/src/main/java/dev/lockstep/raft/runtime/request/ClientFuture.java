@@ -26,6 +26,11 @@ public final class ClientFuture<T> {
         return call;
     }
 
+    /** Completes the future on a thread of the host. Call this before the request starts. */
+    public void bypassCallbackExecutor() {
+        call.bypassCallbackExecutor();
+    }
+
     public CompletableFuture<T> future() {
         return future;
     }

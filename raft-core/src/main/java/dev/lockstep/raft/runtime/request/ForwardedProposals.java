@@ -101,9 +101,10 @@ final class ForwardedProposals {
         return awaited.values().stream().anyMatch(predicate);
     }
 
-    /** Returns the highest sequence number that awaits a reply, or 0. */
+    /** Returns the highest sequence number of an ordered proposal that awaits a reply, or 0. */
     long lastSequence() {
         return awaited.values().stream()
+                .filter(sent -> !sent.proposal().isUrgent())
                 .mapToLong(sent -> sent.proposal().sequence)
                 .max()
                 .orElse(0);

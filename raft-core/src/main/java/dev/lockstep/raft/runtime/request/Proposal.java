@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
@@ -125,6 +126,11 @@ public final class Proposal {
         this.position = position;
         this.after = after;
         return this;
+    }
+
+    /** Returns whether it passes the queues, and so has no order among other proposals. */
+    public boolean isUrgent() {
+        return stream == ForwardProposal.URGENT_STREAM && kind == EntryKind.COMMAND;
     }
 
     public long stream() {

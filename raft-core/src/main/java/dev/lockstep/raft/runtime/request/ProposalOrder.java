@@ -39,7 +39,9 @@ final class ProposalOrder {
     }
 
     void mayBeAppended(Proposal proposal) {
-        appendedSequence = Math.max(appendedSequence, proposal.sequence);
+        if (!proposal.isUrgent()) {
+            appendedSequence = Math.max(appendedSequence, proposal.sequence);
+        }
     }
 
     long appendedSequence() {

@@ -51,6 +51,9 @@ public final class Proposals {
     private final LongSupplier ids;
     private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(1);
 
+    /** The waiting proposals that are {@linkplain Proposal#isUrgent urgent}. */
+    private final ArrayDeque<Proposal> urgent = new ArrayDeque<>(0);
+
     /**
      * Proposals rejected for overload or a full disk that cannot fail as not done, because an
      * earlier attempt may have taken effect. They back off before the next attempt.
@@ -116,7 +119,18 @@ public final class Proposals {
                 && proposal.kind != EntryKind.SESSION_QUOTA) {
             stream.add(proposal);
         }
-        waiting.addLast(proposal);
+        (proposal.isUrgent() ? urgent : waiting).addLast(proposal);
+    }
+
+    /** Offers the urgent proposals. Nothing that holds up the others applies to them. */
+    public void offerUrgent(Consumer<Proposal> core) {
+        while (!urgent.isEmpty()) {
+            offer(urgent.removeFirst(), core);
+        }
+    }
+
+    public boolean hasUrgent() {
+        return !urgent.isEmpty();
     }
 
     /** Offers all waiting proposals to the core, whose effects answer them in the same order. */
@@ -136,7 +150,10 @@ public final class Proposals {
     }
 
     public void offerFirst(Consumer<Proposal> core) {
-        Proposal proposal = waiting.removeFirst();
+        offer(waiting.removeFirst(), core);
+    }
+
+    private void offer(Proposal proposal, Consumer<Proposal> core) {
         if (proposal.finished) {
             return;
         }
@@ -146,7 +163,7 @@ public final class Proposals {
                     new NotDone(
                             NotDone.Reason.CLOSED,
                             "the caller abandoned the call before its result"));
-        } else if (blocked && !postponed.isEmpty()) {
+        } else if (blocked && !postponed.isEmpty() && !proposal.isUrgent()) {
             postponed.addLast(proposal);
         } else {
             if (!proposal.relayed) {
@@ -178,9 +195,9 @@ public final class Proposals {
         }
     }
 
-    /** Fails the proposal that is being offered, because a later one is in the log. */
-    public void offeredTooLate() {
-        finish(offered.removeLast(), overtaken());
+    /** Fails the proposal that is being offered, before the core has seen it. */
+    public void rejectOffered(NotDone cause) {
+        finish(offered.removeLast(), cause);
     }
 
     /** Adds the place in its stream to the message that forwards the next offered proposal. */
@@ -262,8 +279,12 @@ public final class Proposals {
     }
 
     private void waitAgain(Proposal proposal) {
-        waiting.addLast(proposal);
-        requeued = true;
+        if (proposal.isUrgent()) {
+            urgent.addLast(proposal);
+        } else {
+            waiting.addLast(proposal);
+            requeued = true;
+        }
     }
 
     /** Returns the time before which no proposal should be offered; see {@link ProposalOrder}. */
@@ -273,7 +294,7 @@ public final class Proposals {
 
     /** Returns whether forwarding the next offered proposal could overtake an earlier one. */
     public boolean wouldOvertake() {
-        return requeued || holdUntilNanos() != Long.MIN_VALUE;
+        return (requeued || holdUntilNanos() != Long.MIN_VALUE) && !offered.getFirst().isUrgent();
     }
 
     /**
@@ -295,7 +316,7 @@ public final class Proposals {
 
     /** Returns whether a local proposal has been forwarded or appended, or is being applied. */
     public boolean hasInFlight() {
-        return unfinished.size() > waiting.size() + postponed.size();
+        return unfinished.size() > waiting.size() + urgent.size() + postponed.size();
     }
 
     /**
@@ -492,7 +513,7 @@ public final class Proposals {
                 }
             }
         }
-        return waiting.peekLast() == proposal;
+        return waiting.peekLast() == proposal || urgent.peekLast() == proposal;
     }
 
     /** Resends the proposal, and before it the session commands that the leader is missing. */
@@ -516,6 +537,12 @@ public final class Proposals {
     }
 
     private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> completionLoop) {
+        if (proposal.isUrgent()) {
+            end(proposal);
+            // A callback of the application may be blocking the completion loop.
+            proposal.completion.done(reply.index(), reply.result());
+            return;
+        }
         order.mayBeAppended(proposal);
         long oldest = Objects.requireNonNullElse(unfinished.oldest(), proposal).sequence;
         if (!proposal.retryable && !order.trySucceed(proposal.sequence, reply.index(), oldest)) {
@@ -680,6 +707,7 @@ public final class Proposals {
             oldest = unfinished.oldest();
         }
         waiting.removeIf(proposal -> proposal.finished);
+        urgent.removeIf(proposal -> proposal.finished);
         postponed.removeIf(proposal -> proposal.finished);
     }
 
@@ -688,6 +716,7 @@ public final class Proposals {
         leadershipLost(-1);
         forwarded.clear();
         waiting.clear();
+        urgent.clear();
         postponed.clear();
         offered.forEach(proposal -> proposal.exposed = true); // a failed core may have appended it
         offered.clear();
