@@ -24,6 +24,8 @@ module dev.lockstep.raft.core {
     exports dev.lockstep.raft.runtime.logging to
             dev.lockstep.raft.storage,
             dev.lockstep.raft.testkit;
+    exports dev.lockstep.raft.runtime.request to
+            dev.lockstep.raft.client;
 
     uses dev.lockstep.raft.runtime.logging.Loggers.Decorator;
 }

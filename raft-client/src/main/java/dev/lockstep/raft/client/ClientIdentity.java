@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.transport.netty.CertificateNaming;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -66,9 +67,9 @@ public final class ClientIdentity {
                         expected.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the name, and never the token. */
+    /** Returns the name, escaped for logging, and never the token. */
     @Override
     public String toString() {
-        return name;
+        return LogText.escape(name);
     }
 }

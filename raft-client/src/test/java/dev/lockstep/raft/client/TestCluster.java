@@ -64,7 +64,7 @@ final class TestCluster implements AutoCloseable {
      * Counts commands, and publishes the count under the command's text. A query is a response
      * size, or empty for the count.
      */
-    static final class Counter implements PublishingStateMachine {
+    static class Counter implements PublishingStateMachine {
         private long count;
 
         @Override

@@ -78,6 +78,6 @@ public record Fault(Code code, String message) {
 
     @Override
     public String toString() {
-        return code + ": " + message;
+        return code + ": " + LogText.escape(message);
     }
 }

@@ -15,7 +15,7 @@ final class Names {
                             + " characters, has "
                             + name.length()
                             + ": '"
-                            + name
+                            + LogText.escape(name)
                             + "'");
         }
         for (int i = 0; i < name.length(); i++) {
@@ -23,11 +23,11 @@ final class Names {
                 throw new IllegalArgumentException(
                         label
                                 + " may contain only A-Z a-z 0-9 . _ - but has '"
-                                + name.charAt(i)
+                                + LogText.escape(name.charAt(i))
                                 + "' at "
                                 + i
                                 + ": '"
-                                + name
+                                + LogText.escape(name)
                                 + "'");
             }
         }

@@ -35,8 +35,8 @@ final class Call {
     /** The connection of the attempt in flight, if any. */
     @Nullable Connection connection;
 
-    /** The application's future, unless the client made the call for itself. */
-    @Nullable CallFuture<?> future;
+    /** The way to the application's future, unless the client made the call for itself. */
+    @Nullable Delivery<?> delivery;
 
     /** The session command that was sent before this one; see {@link ProposalOrder}. */
     @Nullable Call predecessor;
@@ -67,7 +67,7 @@ final class Call {
 
     /** Returns whether the application no longer waits, as after a cancellation. */
     boolean isAbandoned() {
-        return future != null && future.isAbandoned();
+        return delivery != null && delivery.isAbandoned();
     }
 
     /** Returns whether this is a command, in a session or not. */

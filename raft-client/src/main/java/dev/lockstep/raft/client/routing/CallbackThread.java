@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.routing;
 
+import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 final class CallbackThread {
     private static final long STALL_MILLIS = 5000;
 
+    /** The application's executor, while the current thread runs a callback for it. */
+    private static final ThreadLocal<@Nullable Executor> CURRENT_EXECUTOR = new ThreadLocal<>();
+
     private final NetworkLoop loop;
     private final @Nullable Executor application;
     private final ExecutorService executor = Executors.newSingleThreadExecutor(this::newThread);
@@ -27,6 +31,10 @@ final class CallbackThread {
     private long submitted;
     private long finishedAtLastTick;
     private long stalledMillis;
+
+    // Confined to the callback thread.
+    private final LogThrottle refusals = new LogThrottle();
+    private boolean runsRejectedTask;
 
     CallbackThread(NetworkLoop loop, @Nullable Executor application) {
         this.loop = loop;
@@ -40,8 +48,27 @@ final class CallbackThread {
         return created;
     }
 
-    <T> CallFuture<T> newFuture() {
-        return new GuardedFuture<>();
+    boolean inThread() {
+        return Thread.currentThread().equals(thread);
+    }
+
+    /** Returns whether the caller is a callback that was passed to the application's executor. */
+    boolean inApplicationExecutor() {
+        return application != null && application.equals(CURRENT_EXECUTOR.get());
+    }
+
+    /** Logs and returns the error if the caller must not wait for a call; otherwise null. */
+    @Nullable IllegalStateException deadlock() {
+        if (!inThread() || runsRejectedTask) {
+            return null;
+        }
+        IllegalStateException error =
+                new IllegalStateException(
+                        "waiting on the client's callback thread would deadlock; the request may still take effect. Use thenCompose, an async stage or RaftClient.Builder.callbacks");
+        if (refusals.tryAcquire()) {
+            ClientRuntime.LOG.warn("Refused a wait that would deadlock", error);
+        }
+        return error;
     }
 
     /** Queues a completion. Call this on the event loop. */
@@ -66,13 +93,25 @@ final class CallbackThread {
             completion.run();
         } else {
             try {
-                application.execute(completion);
+                application.execute(() -> runMarked(completion));
             } catch (RuntimeException e) {
                 ClientRuntime.LOG.debug("The callback executor rejected a task", e);
-                completion.run();
+                runsRejectedTask = true;
+                runMarked(completion);
+                runsRejectedTask = false;
             }
         }
         finished.incrementAndGet();
+    }
+
+    private void runMarked(Runnable completion) {
+        Executor outer = CURRENT_EXECUTOR.get();
+        CURRENT_EXECUTOR.set(application);
+        try {
+            completion.run();
+        } finally {
+            CURRENT_EXECUTOR.set(outer);
+        }
     }
 
     /** Reports a callback that blocks in a way that the futures cannot detect. */
@@ -97,46 +136,5 @@ final class CallbackThread {
     void close() {
         flush();
         executor.shutdown();
-    }
-
-    private final class GuardedFuture<T> extends CallFuture<T> {
-        @Override
-        public <U> CompletableFuture<U> newIncompleteFuture() {
-            return new GuardedFuture<>();
-        }
-
-        @Override
-        public T join() {
-            if (wouldDeadlock()) {
-                throw new CompletionException(deadlock());
-            }
-            return super.join();
-        }
-
-        @Override
-        public T get() throws InterruptedException, ExecutionException {
-            if (wouldDeadlock()) {
-                throw new ExecutionException(deadlock());
-            }
-            return super.get();
-        }
-
-        @Override
-        public T get(long timeout, TimeUnit unit)
-                throws InterruptedException, ExecutionException, TimeoutException {
-            if (wouldDeadlock()) {
-                throw new ExecutionException(deadlock());
-            }
-            return super.get(timeout, unit);
-        }
-
-        private boolean wouldDeadlock() {
-            return Thread.currentThread().equals(thread) && !isDone();
-        }
-
-        private IllegalStateException deadlock() {
-            return new IllegalStateException(
-                    "waiting on the client's callback thread would deadlock; the request may still take effect. Use thenCompose, an async stage or RaftClient.Builder.callbacks");
-        }
     }
 }

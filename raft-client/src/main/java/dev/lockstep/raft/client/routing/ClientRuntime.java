@@ -60,6 +60,7 @@ public final class ClientRuntime {
     private final Map<Address, Connection> connections = new HashMap<>();
     private final Set<RemoteSession> sessions = new HashSet<>();
     private final Set<Address> referrals = new LinkedHashSet<>();
+    private final Map<Address, List<Address>> alternatives = new HashMap<>();
     private final Ticker ticker;
     private boolean stopped;
 
@@ -110,8 +111,8 @@ public final class ClientRuntime {
             Function<Response, T> mapper,
             Consumer<Response> observer,
             boolean direct) {
-        CallFuture<T> future = direct ? new CallFuture<>() : callbacks.newFuture();
-        Executor completer = direct ? Runnable::run : callbacks::submit;
+        Delivery<T> delivery = new Delivery<>(callbacks, direct);
+        CompletableFuture<T> future = delivery.future();
         Call call =
                 new Call(
                         request,
@@ -124,7 +125,7 @@ public final class ClientRuntime {
                                 undeliveredBytes.addAndGet(resultBytes);
                             }
                             Runnable completion = completion(future, kept, mapper);
-                            completer.execute(
+                            delivery.deliver(
                                     () -> {
                                         pendingBytes.addAndGet(-Call.weightBytes(request));
                                         if (resultBytes > 0) {
@@ -133,7 +134,7 @@ public final class ClientRuntime {
                                         completion.run();
                                     });
                         });
-        call.future = future;
+        call.delivery = delivery;
         NotDone refusal =
                 !direct && !call.awaitsEvents() && undeliveredBytes.get() > HEAP_SHARE_BYTES
                         ? slowCallbacks()
@@ -244,11 +245,24 @@ public final class ClientRuntime {
     Connection connection(Address address) {
         Connection connection = connections.get(address);
         if (connection == null || connection.isClosed()) {
-            connection = new Connection(address, settings, loop, this::referred);
+            connection = new Connection(address, settings, loop, this::referred, others -> resolved(address, others));
             connections.put(address, connection);
             lookups.execute(connection::open);
         }
         return connection;
+    }
+
+    private void resolved(Address name, List<Address> others) {
+        if (others.isEmpty()) {
+            alternatives.remove(name);
+        } else {
+            alternatives.put(name, others);
+        }
+    }
+
+    /** Returns a name's IP addresses other than the first, as of its latest connection. */
+    List<Address> alternatives(Address name) {
+        return alternatives.getOrDefault(name, List.of());
     }
 
     /** Remembers a host that a closing server has named. */

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.client.routing;
 
+import java.net.InetAddress;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.NetworkLoop;
@@ -29,13 +31,20 @@ import org.jspecify.annotations.Nullable;
 final class Connection extends FrameHandler {
     private static final long PING_MILLIS = 500;
     private static final long SILENCE_MILLIS = 5000;
-    private static final long UNUSED_MILLIS = 30_000;
+
+    /**
+     * Just above the longest pause between a router's probes. A spare connection counts against a
+     * limit that all processes with this client's address or certificate share.
+     */
+    private static final long UNUSED_MILLIS = 800;
+
     private static final int MAX_UNSENT_BYTES = 1 << 20;
 
     private final Address address;
     private final ClientSettings settings;
     private final NetworkLoop loop;
     private final Consumer<Address> referrals;
+    private final Consumer<List<Address>> alternatives;
     private final Map<Long, Consumer<Response>> pending = new LinkedHashMap<>();
     private final Map<Long, Request> beforeHandshake = new LinkedHashMap<>();
     private Response.@Nullable Welcome welcome;
@@ -51,7 +60,9 @@ final class Connection extends FrameHandler {
             Address address,
             ClientSettings settings,
             NetworkLoop loop,
-            Consumer<Address> referrals) {
+            Consumer<Address> referrals,
+            Consumer<List<Address>> alternatives) {
+        this.alternatives = alternatives;
         this.address = address;
         this.settings = settings;
         this.loop = loop;
@@ -78,11 +89,20 @@ final class Connection extends FrameHandler {
         return welcome == null ? 0 : welcome.maxRequestBytes();
     }
 
-    /** Resolves the address, which may block, and then connects on the loop. */
+    /**
+     * Resolves the address, which may block, and then connects to its first IP address on the loop.
+     * Reports the others, which may be other hosts.
+     */
     void open() {
         try {
-            InetSocketAddress resolved = address.resolve();
-            loop.execute(() -> connect(resolved));
+            List<InetAddress> all = address.resolveAll();
+            List<Address> others =
+                    all.stream().skip(1).map(ip -> new Address(address.host(), address.port(), ip)).toList();
+            loop.execute(
+                    () -> {
+                        alternatives.accept(others);
+                        connect(new InetSocketAddress(all.get(0), address.port()));
+                    });
         } catch (IOException e) {
             loop.execute(() -> close(e.toString()));
         }
@@ -204,7 +224,7 @@ final class Connection extends FrameHandler {
                             + VERSION
                             + ". Upgrade the older side");
         } else if (!isCertified(host)) {
-            refuse("its certificate names neither node " + host.node() + " nor " + address.host());
+            refuse("its certificate names neither node " + host.node() + " nor " + address.host() + ". Add either as a subject alternative name");
         } else {
             welcome = host;
             write(0, settings.hello());
@@ -218,13 +238,13 @@ final class Connection extends FrameHandler {
         }
         X509Certificate shown = certificates().get(0);
         return tls.options().naming().isOf(shown, host.cluster(), host.node())
-                || CertificateNaming.names(shown).contains("DNS:" + address.host());
+                || HostNames.isValidFor(shown, address.host());
     }
 
     void tick(long elapsedMillis) {
         silentMillis += elapsedMillis;
         sincePingMillis += elapsedMillis;
-        unusedMillis += elapsedMillis;
+        unusedMillis = pending.isEmpty() ? unusedMillis + elapsedMillis : 0;
         if (silentMillis >= SILENCE_MILLIS) {
             close(
                     "no response for "
@@ -233,7 +253,7 @@ final class Connection extends FrameHandler {
                             + (ready
                                     ? ""
                                     : ". Check that this is a client port, and that both ends or neither use TLS"));
-        } else if (unusedMillis >= UNUSED_MILLIS && pending.isEmpty()) {
+        } else if (unusedMillis >= UNUSED_MILLIS) {
             close("it is unused");
         } else if (ready && sincePingMillis >= PING_MILLIS) {
             sincePingMillis = 0;
@@ -263,11 +283,11 @@ final class Connection extends FrameHandler {
     }
 
     private void refuse(String reason) {
-        fail(new NotDone(NotDone.Reason.REFUSED, "cannot use " + address + ": " + reason));
+        fail(new NotDone(NotDone.Reason.REFUSED, "cannot use " + address + ": " + LogText.escape(reason)));
     }
 
     void close(String reason) {
-        String message = "the connection to " + address + " failed: " + reason;
+        String message = "the connection to " + address + " failed: " + LogText.escape(reason);
         fail(
                 ready
                         ? new OutcomeUnknown(message + "; commands in flight may have taken effect")

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.client.routing;
 
+import java.util.List;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
@@ -17,11 +19,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses the host for one group's requests. While that host leads and responds, only it is probed.
  * Otherwise all known hosts are, and the best wins: the leader of the latest term, else a follower
- * (which forwards), else a leaderless replica (which serves local reads). Runs on the event loop.
+ * (which forwards), else a leaderless replica (which serves local reads). A client that has had to settle
+ * for a follower probes the others only now and then, so that it holds one connection, not one per
+ * host. Runs on the event loop.
  */
 final class Router {
     private static final long MIN_PROBE_MILLIS = 20;
     private static final long MAX_PROBE_MILLIS = 320;
+    private static final long SEARCH_PAUSE_MILLIS = 3000;
 
     /** Receives the router's decisions. */
     interface Listener {
@@ -45,6 +50,9 @@ final class Router {
     private @Nullable Connection target;
     private long intervalMillis = MIN_PROBE_MILLIS;
     private long waitMillis;
+
+    /** The time for which a follower that works is the only host to be probed. */
+    private long pauseMillis;
 
     Router(String group, ClientRuntime client, Listener listener) {
         this.group = group;
@@ -97,28 +105,41 @@ final class Router {
     /** Probes at the next tick, because a request has failed. */
     void suspect() {
         waitMillis = 0;
+        pauseMillis = 0;
         client.ticker().speedUp();
     }
 
     void tick(long elapsedMillis) {
         waitMillis -= elapsedMillis;
+        pauseMillis -= elapsedMillis;
         if (waitMillis > 0) {
             return;
         }
         views.keySet().removeIf(Connection::isClosed);
         Connection current = target();
-        if (current != null && leads(current) && !probing.contains(current.address())) {
-            intervalMillis = MIN_PROBE_MILLIS;
+        boolean works = current != null && isCurrent(current) && !probing.contains(current.address());
+        if (current != null && works && (leads(current) || pauseMillis > 0)) {
+            if (leads(current)) {
+                intervalMillis = MIN_PROBE_MILLIS;
+            }
             waitMillis = MAX_PROBE_MILLIS;
             probe(current.address());
         } else {
             client.ticker().speedUp();
+            pauseMillis =
+                    works && (intervalMillis == MAX_PROBE_MILLIS || isAtConnectionLimit())
+                            ? SEARCH_PAUSE_MILLIS + ThreadLocalRandom.current().nextLong(SEARCH_PAUSE_MILLIS)
+                            : 0;
             waitMillis = intervalMillis + ThreadLocalRandom.current().nextLong(intervalMillis / 2);
             intervalMillis = Math.min(2 * intervalMillis, MAX_PROBE_MILLIS);
             Set<Address> candidates = candidates();
             problems.keySet().retainAll(candidates);
             candidates.forEach(this::probe);
         }
+    }
+
+    private boolean isAtConnectionLimit() {
+        return problems.values().stream().anyMatch(Overloaded.class::isInstance);
     }
 
     private boolean leads(Connection connection) {
@@ -135,6 +156,7 @@ final class Router {
         } else {
             all.add(current.address());
         }
+        List.copyOf(all).forEach(name -> all.addAll(client.alternatives(name)));
         return all;
     }
 
@@ -193,11 +215,12 @@ final class Router {
         if (connection.equals(target)) {
             if (leads(connection)) {
                 members.retainAll(view.members());
-            } else if (best != null && best.state() != view.state()) {
+            } else if (best != null && (best.state() != view.state() || best.term() != view.term())) {
                 suspect();
             }
         } else if (best == null || view.isBetterThan(best)) {
             target = connection;
+            pauseMillis = 0;
             listener.targetChanged();
         }
     }

@@ -1,13 +1,25 @@
 package dev.lockstep.raft.client.wire;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
 
-/** A host name or IP address, and a port. */
-public record Address(String host, int port) {
+/**
+ * A host name or IP address, and a port.
+ *
+ * @param ip one of the name's IP addresses, or null if the name is to be looked up
+ */
+public record Address(String host, int port, @Nullable InetAddress ip) {
     private static final Pattern FORMAT =
             Pattern.compile("(\\[[^\\]\\s]+]|[^\\s:=,/\\[\\]]+):\\d{1,5}");
+
+    public Address(String host, int port) {
+        this(host, port, null);
+    }
 
     /** Parses {@code host:port}, with an IPv6 address in brackets. The port may be 0. */
     public static Address parse(String text) {
@@ -25,17 +37,22 @@ public record Address(String host, int port) {
                 Integer.parseInt(address.substring(colon + 1)));
     }
 
-    /** Looks up the host, which may block. */
+    /** Looks up the host's first IP address, which may block. */
     public InetSocketAddress resolve() throws IOException {
-        InetSocketAddress resolved = new InetSocketAddress(host, port);
-        if (resolved.isUnresolved()) {
-            throw new IOException("the host name " + host + " cannot be resolved");
+        return new InetSocketAddress(resolveAll().get(0), port);
+    }
+
+    /** Looks up all of the host's IP addresses, which may block. There is at least one. */
+    public List<InetAddress> resolveAll() throws IOException {
+        try {
+            return ip != null ? List.of(ip) : List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            throw new IOException("the host name " + host + " cannot be resolved", e);
         }
-        return resolved;
     }
 
     @Override
     public String toString() {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port + (ip == null ? "" : " (" + ip.getHostAddress() + ")");
     }
 }

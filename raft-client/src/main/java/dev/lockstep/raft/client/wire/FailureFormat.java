@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.wire;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -43,7 +44,8 @@ final class FailureFormat {
         int kind = in.readByte();
         long argument = in.readLong();
         String reason = Fields.text(in);
-        String message = Fields.text(in);
+        // Applications log these messages, which may quote the data of other clients.
+        String message = LogText.escape(Fields.text(in));
         return switch (kind) {
             case SESSION_EXPIRED -> new SessionExpired(message);
             case NOT_DONE ->

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.loop;
 
+import dev.lockstep.raft.model.LogText;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.event.Level;
@@ -39,10 +40,23 @@ public final class Throwables {
     /** Logs a message. As in SLF4J, the last argument may be an exception. */
     public static void log(Logger log, Level level, String format, @Nullable Object... about) {
         try {
-            write(log, level, format, about);
+            write(log, level, format, escape(about));
         } catch (Throwable e) {
             logStack(log, level, format, about);
         }
+    }
+
+    /** An application's exception, and any text made from it, may quote a client's command. */
+    private static @Nullable Object[] escape(@Nullable Object[] about) {
+        @Nullable Object[] escaped = about.clone();
+        for (int i = 0; i < about.length; i++) {
+            if (about[i] instanceof Throwable thrown) {
+                escaped[i] = LogText.escapeMessages(thrown);
+            } else if (about[i] instanceof String text) {
+                escaped[i] = LogText.escape(text);
+            }
+        }
+        return escaped;
     }
 
     /** Retries with a substitute exception that keeps the class name and stack trace. */

@@ -24,8 +24,8 @@ public final class DerivedCall implements OpenCalls.Call {
             CompletableFuture<T> request,
             CompletableFuture<?> derived,
             BiConsumer<T, @Nullable Throwable> action) {
-        PendingCall<?> call = request instanceof GuardedFuture<T> guarded ? guarded.call() : null;
-        if (call == null) {
+        if (!(request instanceof GuardedFuture<T> guarded
+                && guarded.call() instanceof PendingCall<?> call)) {
             CompletableFuture<T> unused = request.whenComplete(action);
             return;
         }

@@ -20,13 +20,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future that refuses to block a thread that its {@link PendingCall} needs. Derived futures
+ * A future that refuses to block a thread that its {@link Call} needs. Derived futures
  * inherit the check. Only the wait fails: the future still completes with the call's real outcome.
  *
  * <p>A host thread waits in short slices, because the call's route can change during the wait. This
  * keeps signalling off the path of ordinary calls. Other threads wait as usual.
  */
-final class GuardedFuture<T> extends CompletableFuture<T>
+public final class GuardedFuture<T> extends CompletableFuture<T>
         implements Abandonable, ResultAccount.Watchable {
     private static final long RECHECK_NANOS = 2_000_000;
 
@@ -36,7 +36,19 @@ final class GuardedFuture<T> extends CompletableFuture<T>
     private volatile @Nullable Source source;
 
     /** The work that a future is waiting for. */
-    sealed interface Source permits PendingCall, Relay {}
+    sealed interface Source permits Call, Relay {}
+
+    /** A call to a local group, or of a remote client. Thread-safe. */
+    public non-sealed interface Call extends Source, Abandonable {
+        /** Returns whether a wait on the current thread needs to be checked at all. */
+        boolean mayNeedCurrentThread();
+
+        /** Logs and returns the error if the call needs the current thread; otherwise null. */
+        @Nullable IllegalStateException deadlock();
+
+        /** Completes the future here if its result is queued behind the waiting callback. */
+        void helpDeliver();
+    }
 
     /** The source of a composed future: first the outer stage's, then the inner stage's. */
     static final class Relay implements Source {
@@ -57,8 +69,13 @@ final class GuardedFuture<T> extends CompletableFuture<T>
         }
     }
 
-    GuardedFuture(@Nullable Source source) {
+    private GuardedFuture(@Nullable Source source) {
         SOURCE.setRelease(this, source);
+    }
+
+    /** Returns an incomplete future for a call's result. */
+    public static <T> CompletableFuture<T> of(Call call) {
+        return new GuardedFuture<>(call);
     }
 
     @Override
@@ -68,7 +85,7 @@ final class GuardedFuture<T> extends CompletableFuture<T>
 
     @Override
     public void abandonWith(Future<?> wrapper) {
-        PendingCall<?> call = call();
+        Call call = call();
         if (call != null) {
             call.abandonWith(wrapper);
         }
@@ -76,8 +93,7 @@ final class GuardedFuture<T> extends CompletableFuture<T>
 
     @Override
     public void resultGoesTo(ResultAccount account) {
-        PendingCall<?> call = call();
-        if (call != null) {
+        if (call() instanceof PendingCall<?> call) {
             call.resultGoesTo(account);
         }
     }
@@ -131,8 +147,7 @@ final class GuardedFuture<T> extends CompletableFuture<T>
         try {
             return super.get(leftNanos, TimeUnit.NANOSECONDS);
         } catch (TimeoutException e) {
-            PendingCall<?> call = call();
-            String cause = call == null ? null : call.noLeaderCause();
+            String cause = call() instanceof PendingCall<?> call ? call.noLeaderCause() : null;
             throw cause == null
                     ? e
                     : new TimeoutException(NoLeaderCause.append("no leader is known yet", cause));
@@ -146,7 +161,7 @@ final class GuardedFuture<T> extends CompletableFuture<T>
     }
 
     private boolean needsChecks() {
-        PendingCall<?> call = isDone() ? null : call();
+        Call call = isDone() ? null : call();
         return call != null && call.mayNeedCurrentThread();
     }
 
@@ -154,7 +169,7 @@ final class GuardedFuture<T> extends CompletableFuture<T>
      * Waits for one slice and returns null, or returns the reason why this thread must not wait.
      */
     private @Nullable IllegalStateException checkAndWait(long nanos) throws InterruptedException {
-        PendingCall<?> call = call();
+        Call call = call();
         if (call == null) {
             return null;
         }
@@ -171,12 +186,12 @@ final class GuardedFuture<T> extends CompletableFuture<T>
         return deadlock;
     }
 
-    @Nullable PendingCall<?> call() {
+    @Nullable Call call() {
         Source next = source;
         while (next instanceof Relay relay) {
             next = relay.current;
         }
-        return (PendingCall<?>) next;
+        return (Call) next;
     }
 
     private static <U> CompletableFuture<U> withSource(

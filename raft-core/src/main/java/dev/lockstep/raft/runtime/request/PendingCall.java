@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * this replica appends it, and on the completion loop if it is forwarded or fails. The runtime
  * therefore reports each {@link Route} as the call takes it. Thread-safe.
  */
-public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Call, ResultReceiver {
+public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, ResultReceiver {
     private static final Logger LOG = Loggers.of(PendingCall.class);
 
     // Release writes avoid a fence per step of every call. Readers poll, so they need no more.
@@ -75,7 +75,7 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
     }
 
     /** Replaced by {@link #forgetResult}. Any thread may see either value. */
-    private CompletableFuture<T> future = new GuardedFuture<>(this);
+    private CompletableFuture<T> future = GuardedFuture.of(this);
 
     private final Callbacks callbacks;
     private final @Nullable CoreScheduler core;
@@ -185,7 +185,8 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         }
     }
 
-    void abandonWith(Future<?> outer) {
+    @Override
+    public void abandonWith(Future<?> outer) {
         wrapper = outer;
     }
 
@@ -251,7 +252,8 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
     }
 
     /** Returns whether any route could need the current thread. */
-    boolean mayNeedCurrentThread() {
+    @Override
+    public boolean mayNeedCurrentThread() {
         return callbacks.inCompletionLoop()
                 || callbacks.inApplicationExecutor()
                 || inCoreLoop()
@@ -265,7 +267,8 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
      * executor may have no other free thread, and offers no way to find out. The same applies while
      * the calls of a failed host are aborted.
      */
-    void helpDeliver() {
+    @Override
+    public void helpDeliver() {
         Runnable queued = delivery;
         if (queued != null && callbacks.inApplicationExecutor()) {
             queued.run();
@@ -276,8 +279,8 @@ public final class PendingCall<T> implements GuardedFuture.Source, OpenCalls.Cal
         }
     }
 
-    /** Logs and returns the error if the call needs the current thread; otherwise returns null. */
-    @Nullable IllegalStateException deadlock() {
+    @Override
+    public @Nullable IllegalStateException deadlock() {
         Route left = queuedOnCompletionLoop ? Route.COMPLETION : route;
         boolean needed =
                 (left.core && (inCoreLoop() || (inTransportLoop() && needsPeers())))

@@ -1,0 +1,82 @@
+package dev.lockstep.raft.model;
+
+import java.util.HexFormat;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes untrusted text safe for a log or a terminal: it can neither start a line, nor send an
+ * escape sequence, nor reverse the direction of writing.
+ */
+public final class LogText {
+    /** Bounds the causes and suppressed exceptions that are followed, since they may form a cycle. */
+    private static final int MAX_THROWABLES = 64;
+
+    private LogText() {}
+
+    /**
+     * Returns an object's text, with control, format and line separator characters written as
+     * Unicode escapes. Escaping a result again does not change it.
+     */
+    public static String escape(@Nullable Object value) {
+        String text = String.valueOf(value);
+        if (isSafe(text)) {
+            return text;
+        }
+        StringBuilder escaped = new StringBuilder();
+        for (int codePoint : text.codePoints().toArray()) {
+            if (isUnsafe(codePoint)) {
+                for (char unit : Character.toChars(codePoint)) {
+                    escaped.append("\\u").append(HexFormat.of().toHexDigits(unit));
+                }
+            } else {
+                escaped.appendCodePoint(codePoint);
+            }
+        }
+        return escaped.toString();
+    }
+
+    /**
+     * Returns the exception itself if its messages, and those of its causes, need no escaping.
+     * Otherwise returns a copy for logging, with the same stack traces and escaped messages.
+     */
+    public static Throwable escapeMessages(Throwable thrown) {
+        return isSafe(thrown, new int[1]) ? thrown : copy(thrown, new int[1]);
+    }
+
+    private static boolean isSafe(Throwable thrown, int[] visited) {
+        if (++visited[0] > MAX_THROWABLES || !isSafe(thrown + " " + thrown.getMessage())) {
+            return false;
+        }
+        for (Throwable suppressed : thrown.getSuppressed()) {
+            if (!isSafe(suppressed, visited)) {
+                return false;
+            }
+        }
+        Throwable cause = thrown.getCause();
+        return cause == null || isSafe(cause, visited);
+    }
+
+    private static Throwable copy(Throwable thrown, int[] visited) {
+        Throwable cause = ++visited[0] < MAX_THROWABLES ? thrown.getCause() : null;
+        Throwable copy = new Throwable(escape(thrown), cause == null ? null : copy(cause, visited));
+        copy.setStackTrace(thrown.getStackTrace());
+        for (Throwable suppressed : thrown.getSuppressed()) {
+            if (visited[0] < MAX_THROWABLES) {
+                copy.addSuppressed(copy(suppressed, visited));
+            }
+        }
+        return copy;
+    }
+
+    private static boolean isSafe(String text) {
+        return text.codePoints().noneMatch(LogText::isUnsafe);
+    }
+
+    private static boolean isUnsafe(int codePoint) {
+        int type = Character.getType(codePoint);
+        return type == Character.CONTROL
+                || type == Character.FORMAT
+                || type == Character.LINE_SEPARATOR
+                || type == Character.PARAGRAPH_SEPARATOR;
+    }
+}
