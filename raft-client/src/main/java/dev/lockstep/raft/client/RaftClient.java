@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Futures complete on one callback thread, unless {@link Builder#callbacks} is set. Dependent
  * stages must not block that thread. There, {@code join} and {@code get} on an incomplete future of
- * this client fail immediately, with an {@link IllegalStateException} as the cause, as they do
- * in a callback of a local group.
+ * this client fail immediately, with an {@link IllegalStateException} as the cause, as they do in a
+ * callback of a local group.
  */
 public final class RaftClient implements AutoCloseable {
     private final ClientRuntime runtime;
@@ -150,8 +150,7 @@ public final class RaftClient implements AutoCloseable {
 
         /**
          * Sets the deadline of a proposal or read, including all retries. Sessions and coordination
-         * calls have it too. Waiting for events has no
-         * deadline. Default: 10 seconds.
+         * calls have it too. Waiting for events has no deadline. Default: 10 seconds.
          */
         public Builder timeout(Duration timeout) {
             this.timeout = checkTimeout("timeout", timeout);

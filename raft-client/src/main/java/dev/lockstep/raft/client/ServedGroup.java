@@ -3,6 +3,7 @@ package dev.lockstep.raft.client;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.node.GroupStatus;
@@ -56,7 +57,10 @@ record ServedGroup(
                 try {
                     members.add(Address.parse(address));
                 } catch (IllegalArgumentException e) {
-                    LOG.debug("{} advertises an invalid client address", replica.node(), e);
+                    LOG.debug(
+                            "{} advertises an invalid client address",
+                            replica.node(),
+                            LogText.escapeMessages(e));
                 }
             }
         }

@@ -1,9 +1,9 @@
 package dev.lockstep.raft.client;
 
-import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.spi.HostIdentity;
 import io.netty.buffer.ByteBuf;
@@ -202,7 +202,8 @@ final class ServerConnection extends FrameHandler {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (cause instanceof IOException) { // protocol and TLS errors arrive wrapped
-            ServerRuntime.LOG.debug("Lost the connection of client {}", remote, LogText.escapeMessages(cause));
+            ServerRuntime.LOG.debug(
+                    "Lost the connection of client {}", remote, LogText.escapeMessages(cause));
             close();
         } else {
             drop(cause.toString());

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.node.RaftHost;
@@ -158,7 +159,7 @@ final class ServerRuntime {
             throw new Overloaded(
                     "client "
                             + client
-                            + " has reached maxConnectionsPerClient; share one RaftClient per process",
+                            + " has reached maxConnectionsPerClient; share one RaftClient per process, and raise the limit if more processes than that share one address or certificate",
                     Duration.ofSeconds(1));
         }
         return quota;
@@ -180,11 +181,14 @@ final class ServerRuntime {
                 "the client server of " + host.identity().node() + " is closing");
     }
 
+    /** Logs a message that may quote a client. */
     void warn(String message, @Nullable Throwable cause) {
+        String text = LogText.escape(message);
+        Throwable shown = cause == null ? null : LogText.escapeMessages(cause);
         if (warnings.tryAcquire()) {
-            LOG.warn("{}: {}", host.identity().node(), message, cause);
+            LOG.warn("{}: {}", host.identity().node(), text, shown);
         } else {
-            LOG.debug("{}: {}", host.identity().node(), message, cause);
+            LOG.debug("{}: {}", host.identity().node(), text, shown);
         }
     }
 

@@ -7,8 +7,6 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
@@ -17,6 +15,8 @@ import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.node.RaftSession;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -129,10 +129,11 @@ class GroupClientContractTest {
             GroupClient group = connect(null);
             group.propose(X).get();
             CompletableFuture<EventBatch> first = new CompletableFuture<>();
-            try (var unused = group.subscribeFromNow("x", first::complete).get()) {
+            try (var subscription = group.subscribeFromNow("x", first::complete).get()) {
                 group.propose(Payload.of("other")).get();
                 long index = group.proposeStamped(X).get().index();
                 assertThat(first.get().index()).isEqualTo(index);
+                assertThat(subscription.ended()).isNotDone();
             }
         }
 

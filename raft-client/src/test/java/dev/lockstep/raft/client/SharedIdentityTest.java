@@ -40,7 +40,13 @@ class SharedIdentityTest {
                             .orElseThrow();
             cluster.servers.remove(leader).close();
             cluster.hosts.remove(leader).close();
-            until(() -> cluster.hosts.keySet().stream().anyMatch(node -> cluster.local(node).status().role() == Role.LEADER));
+            until(
+                    () ->
+                            cluster.hosts.keySet().stream()
+                                    .anyMatch(
+                                            node ->
+                                                    cluster.local(node).status().role()
+                                                            == Role.LEADER));
 
             for (GroupClient client : fleet) {
                 assertThat(client.read(Payload.EMPTY).get().asLong()).isEqualTo(4);

@@ -5,6 +5,7 @@ import dev.lockstep.raft.coordination.client.EventFeed;
 import dev.lockstep.raft.coordination.state.PermitRequest;
 import dev.lockstep.raft.coordination.state.PermitTable;
 import dev.lockstep.raft.coordination.state.QueueStatus;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.Payload;
 import java.util.Objects;
 import java.util.Optional;
@@ -156,9 +157,9 @@ final class QueueElection implements LeaderElection {
             if (!connection.isClosed()) {
                 LOG.warn(
                         "Candidate {} of election {} failed and will campaign again",
-                        request.label(),
-                        name,
-                        failure);
+                        LogText.escape(request.label()),
+                        LogText.escape(name),
+                        LogText.escapeMessages(failure));
                 connection.after(RETRY_NANOS, this::enqueue);
             }
         }

@@ -8,7 +8,9 @@ import org.jspecify.annotations.Nullable;
  * escape sequence, nor reverse the direction of writing.
  */
 public final class LogText {
-    /** Bounds the causes and suppressed exceptions that are followed, since they may form a cycle. */
+    /**
+     * Bounds the causes and suppressed exceptions that are followed, since they may form a cycle.
+     */
     private static final int MAX_THROWABLES = 64;
 
     private LogText() {}

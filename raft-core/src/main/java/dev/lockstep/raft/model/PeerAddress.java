@@ -68,6 +68,7 @@ public record PeerAddress(NodeId node, String host, int port) {
 
     @Override
     public String toString() {
-        return node + "=" + (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        String shown = LogText.escape(host);
+        return node + "=" + (host.indexOf(':') >= 0 ? "[" + shown + "]" : shown) + ":" + port;
     }
 }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.HashMap;
@@ -61,7 +62,10 @@ final class LeadershipEvents implements SmartLifecycle, RaftListener, AutoClosea
                     try {
                         publisher.publishEvent(event);
                     } catch (RuntimeException e) {
-                        LOG.error("A listener failed on {}", event, e);
+                        LOG.error(
+                                "A listener failed on {}",
+                                LogText.escape(event),
+                                LogText.escapeMessages(e));
                     }
                 });
     }

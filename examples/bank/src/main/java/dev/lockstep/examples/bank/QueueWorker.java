@@ -6,6 +6,7 @@ import dev.lockstep.examples.bank.Result.Page;
 import dev.lockstep.examples.bank.Result.Progress;
 import dev.lockstep.examples.bank.Result.Status;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.TypedClient;
 import dev.lockstep.raft.spi.RaftListener;
@@ -81,7 +82,10 @@ final class QueueWorker implements RaftListener {
                                 (status, failure) -> {
                                     inFlight.remove(key);
                                     if (failure != null) {
-                                        LOG.warn("Will retry {}: {}", key, failure.toString());
+                                        LOG.warn(
+                                                "Will retry {}: {}",
+                                                LogText.escape(key),
+                                                LogText.escape(failure));
                                     }
                                 });
     }

@@ -3,6 +3,7 @@ package dev.lockstep.examples.bank;
 import dev.lockstep.examples.bank.Request.Action;
 import dev.lockstep.examples.bank.Request.Step;
 import dev.lockstep.examples.bank.Result.Status;
+import dev.lockstep.raft.model.LogText;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,8 +34,8 @@ final class TransferCoordinator {
                         failure -> {
                             LOG.warn(
                                     "No vote on {}; aborting: {}",
-                                    transfer.key(),
-                                    failure.toString());
+                                    LogText.escape(transfer.key()),
+                                    LogText.escape(failure));
                             return Status.ABORTED;
                         })
                 .thenApply(

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.v1;
 
 import dev.lockstep.raft.admin.api.ApiError;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import java.util.concurrent.CompletionException;
@@ -63,7 +64,7 @@ final class ApiException extends RuntimeException {
         if (failure instanceof OutcomeUnknown) {
             return new ApiException(504, new ApiError("OUTCOME_UNKNOWN", message, "UNKNOWN", null));
         }
-        LOG.warn("An admin request failed unexpectedly", failure);
+        LOG.warn("An admin request failed unexpectedly", LogText.escapeMessages(failure));
         return new ApiException(
                 500,
                 new ApiError(

@@ -1,17 +1,12 @@
 package dev.lockstep.raft.client.routing;
 
-import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import dev.lockstep.raft.client.wire.NetworkLoop;
+import dev.lockstep.raft.transport.netty.platform.LogThrottle;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 

@@ -245,7 +245,13 @@ public final class ClientRuntime {
     Connection connection(Address address) {
         Connection connection = connections.get(address);
         if (connection == null || connection.isClosed()) {
-            connection = new Connection(address, settings, loop, this::referred, others -> resolved(address, others));
+            connection =
+                    new Connection(
+                            address,
+                            settings,
+                            loop,
+                            this::referred,
+                            others -> resolved(address, others));
             connections.put(address, connection);
             lookups.execute(connection::open);
         }

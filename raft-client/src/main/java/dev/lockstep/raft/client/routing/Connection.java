@@ -1,16 +1,14 @@
 package dev.lockstep.raft.client.routing;
 
-import java.net.InetAddress;
-import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.FrameHandler;
 import dev.lockstep.raft.client.wire.NetworkLoop;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.RaftException;
-import dev.lockstep.raft.transport.netty.CertificateNaming;
 import dev.lockstep.raft.transport.netty.platform.SocketBackend;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.buffer.ByteBuf;
@@ -18,6 +16,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.util.LinkedHashMap;
@@ -97,7 +96,10 @@ final class Connection extends FrameHandler {
         try {
             List<InetAddress> all = address.resolveAll();
             List<Address> others =
-                    all.stream().skip(1).map(ip -> new Address(address.host(), address.port(), ip)).toList();
+                    all.stream()
+                            .skip(1)
+                            .map(ip -> new Address(address.host(), address.port(), ip))
+                            .toList();
             loop.execute(
                     () -> {
                         alternatives.accept(others);
@@ -224,7 +226,12 @@ final class Connection extends FrameHandler {
                             + VERSION
                             + ". Upgrade the older side");
         } else if (!isCertified(host)) {
-            refuse("its certificate names neither node " + host.node() + " nor " + address.host() + ". Add either as a subject alternative name");
+            refuse(
+                    "its certificate names neither node "
+                            + host.node()
+                            + " nor "
+                            + address.host()
+                            + ". Add either as a subject alternative name");
         } else {
             welcome = host;
             write(0, settings.hello());
@@ -283,7 +290,10 @@ final class Connection extends FrameHandler {
     }
 
     private void refuse(String reason) {
-        fail(new NotDone(NotDone.Reason.REFUSED, "cannot use " + address + ": " + LogText.escape(reason)));
+        fail(
+                new NotDone(
+                        NotDone.Reason.REFUSED,
+                        "cannot use " + address + ": " + LogText.escape(reason)));
     }
 
     void close(String reason) {

@@ -1,16 +1,16 @@
 package dev.lockstep.raft.client.routing;
 
-import java.util.List;
-import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.client.wire.Request;
 import dev.lockstep.raft.client.wire.Response;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.RaftException;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Chooses the host for one group's requests. While that host leads and responds, only it is probed.
  * Otherwise all known hosts are, and the best wins: the leader of the latest term, else a follower
- * (which forwards), else a leaderless replica (which serves local reads). A client that has had to settle
- * for a follower probes the others only now and then, so that it holds one connection, not one per
- * host. Runs on the event loop.
+ * (which forwards), else a leaderless replica (which serves local reads). A client that has had to
+ * settle for a follower probes the others only now and then, so that it holds one connection, not
+ * one per host. Runs on the event loop.
  */
 final class Router {
     private static final long MIN_PROBE_MILLIS = 20;
@@ -117,7 +117,8 @@ final class Router {
         }
         views.keySet().removeIf(Connection::isClosed);
         Connection current = target();
-        boolean works = current != null && isCurrent(current) && !probing.contains(current.address());
+        boolean works =
+                current != null && isCurrent(current) && !probing.contains(current.address());
         if (current != null && works && (leads(current) || pauseMillis > 0)) {
             if (leads(current)) {
                 intervalMillis = MIN_PROBE_MILLIS;
@@ -128,7 +129,8 @@ final class Router {
             client.ticker().speedUp();
             pauseMillis =
                     works && (intervalMillis == MAX_PROBE_MILLIS || isAtConnectionLimit())
-                            ? SEARCH_PAUSE_MILLIS + ThreadLocalRandom.current().nextLong(SEARCH_PAUSE_MILLIS)
+                            ? SEARCH_PAUSE_MILLIS
+                                    + ThreadLocalRandom.current().nextLong(SEARCH_PAUSE_MILLIS)
                             : 0;
             waitMillis = intervalMillis + ThreadLocalRandom.current().nextLong(intervalMillis / 2);
             intervalMillis = Math.min(2 * intervalMillis, MAX_PROBE_MILLIS);
@@ -215,7 +217,8 @@ final class Router {
         if (connection.equals(target)) {
             if (leads(connection)) {
                 members.retainAll(view.members());
-            } else if (best != null && (best.state() != view.state() || best.term() != view.term())) {
+            } else if (best != null
+                    && (best.state() != view.state() || best.term() != view.term())) {
                 suspect();
             }
         } else if (best == null || view.isBetterThan(best)) {

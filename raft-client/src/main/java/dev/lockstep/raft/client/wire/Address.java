@@ -1,12 +1,12 @@
 package dev.lockstep.raft.client.wire;
 
+import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A host name or IP address, and a port.
@@ -53,6 +53,9 @@ public record Address(String host, int port, @Nullable InetAddress ip) {
 
     @Override
     public String toString() {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port + (ip == null ? "" : " (" + ip.getHostAddress() + ")");
+        return (host.contains(":") ? "[" + host + "]" : host)
+                + ":"
+                + port
+                + (ip == null ? "" : " (" + ip.getHostAddress() + ")");
     }
 }

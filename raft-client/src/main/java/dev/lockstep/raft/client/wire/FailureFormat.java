@@ -1,7 +1,7 @@
 package dev.lockstep.raft.client.wire;
 
-import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -75,7 +76,7 @@ final class CombiningLoop implements EventLoop {
             action.run();
         } catch (RuntimeException | Error e) {
             // The current thread may have nothing to do with the task.
-            LOG.error("A coordination task failed", e);
+            LOG.error("A coordination task failed", LogText.escapeMessages(e));
         } finally {
             running = null;
         }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.coordination.client;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.EventLoop;
 import java.util.concurrent.Future;
@@ -60,7 +61,7 @@ final class DaemonLoop implements EventLoop {
             task.run();
         } catch (RuntimeException | Error e) {
             // The executor would hide the failure in a future that nobody reads.
-            LOG.error("A coordination task or callback failed", e);
+            LOG.error("A coordination task or callback failed", LogText.escapeMessages(e));
         }
     }
 

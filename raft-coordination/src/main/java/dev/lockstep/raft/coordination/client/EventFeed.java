@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
 import dev.lockstep.raft.model.HistoryChanged;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
@@ -116,7 +117,10 @@ public final class EventFeed {
         }
         if (lasting && !warned) {
             warned = true;
-            LOG.warn("Cannot follow {}; retrying: {}", topic, failure.toString());
+            LOG.warn(
+                    "Cannot follow {}; retrying: {}",
+                    LogText.escape(topic),
+                    LogText.escape(failure));
         }
         connection.after(delayNanos, this::read);
         delayNanos = Math.min(2 * delayNanos, MAX_DELAY_NANOS);

@@ -7,6 +7,7 @@ import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.model.EventBatch;
 import dev.lockstep.raft.model.EventPage;
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
@@ -164,10 +165,10 @@ public abstract class MapWatch implements Subscription {
                         && notDone.reason() == NotDone.Reason.CLOSED)) {
             LOG.warn(
                     "The watch of '{}' in map {} has ended at revision {}",
-                    prefix,
-                    map,
+                    LogText.escape(prefix),
+                    LogText.escape(map),
                     revision,
-                    error);
+                    LogText.escapeMessages(error));
         }
     }
 

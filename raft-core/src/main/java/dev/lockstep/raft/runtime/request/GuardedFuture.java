@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A future that refuses to block a thread that its {@link Call} needs. Derived futures
- * inherit the check. Only the wait fails: the future still completes with the call's real outcome.
+ * A future that refuses to block a thread that its {@link Call} needs. Derived futures inherit the
+ * check. Only the wait fails: the future still completes with the call's real outcome.
  *
  * <p>A host thread waits in short slices, because the call's route can change during the wait. This
  * keeps signalling off the path of ordinary calls. Other threads wait as usual.

@@ -9,6 +9,7 @@ import dev.lockstep.examples.kv.protocol.ErrorReplies;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -404,7 +405,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             log.warn(
                     "Closing the connection of client {} after an unexpected error",
                     session.id(),
-                    cause);
+                    LogText.escapeMessages(cause));
         }
         closing = true; // the batch may have taken effect, so it must not be retried
         context.close();
@@ -413,7 +414,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
     @SuppressWarnings("FutureReturnValueIgnored") // a failed close needs no handling
     private void disconnect(ChannelHandlerContext context, String reason) {
         if (!closing) {
-            log.info("Disconnecting client {}: {}", session.id(), reason);
+            log.info("Disconnecting client {}: {}", session.id(), LogText.escape(reason));
             closing = true;
             context.close();
         }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.spi.Lane;
@@ -272,7 +273,7 @@ final class InboundConnection extends PeerConnection {
                     "{}: dropped {} from {}, which may run a newer version. Further "
                             + "drops on this connection are only counted",
                     host.self.node(),
-                    unknown.what(),
+                    LogText.escape(unknown.what()),
                     peer);
         }
     }

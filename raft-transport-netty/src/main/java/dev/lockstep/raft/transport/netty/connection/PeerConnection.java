@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
@@ -171,10 +172,14 @@ abstract class PeerConnection extends FrameReader {
                     host.self.node(),
                     sender(),
                     from,
-                    why);
+                    LogText.escape(why));
         } else {
             // Port scanners and repeated errors must not flood the log.
-            LOG.debug("{}: closed a connection with {}: {}", host.self.node(), from, why);
+            LOG.debug(
+                    "{}: closed a connection with {}: {}",
+                    host.self.node(),
+                    from,
+                    LogText.escape(why));
         }
         disconnect(ctx);
     }
@@ -246,7 +251,7 @@ abstract class PeerConnection extends FrameReader {
                     "{}: failed to process data from {}; closing the connection",
                     host.self.node(),
                     sender() != null ? sender() : remote(ctx.channel()),
-                    cause);
+                    LogText.escapeMessages(cause));
         }
         disconnect(ctx);
     }

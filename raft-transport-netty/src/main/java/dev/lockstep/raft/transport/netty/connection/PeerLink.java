@@ -1,5 +1,6 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.PeerAddress;
 import dev.lockstep.raft.spi.Envelope;
@@ -438,7 +439,7 @@ final class PeerLink implements OutboundConnection.Listener {
                     "{}: can't reach {}, retrying: {}",
                     host.self.node(),
                     dialled == null ? peer : dialled,
-                    why);
+                    LogText.escape(why));
         }
     }
 
