@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.KeyReaper;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
 import dev.lockstep.raft.coordination.client.MemberLevels;
@@ -142,7 +143,7 @@ public final class Coordination implements AutoCloseable {
 
     /** Returns a map. */
     public DistributedMap map(String name) {
-        return new DistributedMap(connection, name);
+        return new DistributedMap(connection, keeper, name);
     }
 
     /** Returns an atomic long. */
@@ -290,6 +291,7 @@ public final class Coordination implements AutoCloseable {
             machine.features().watch(levels);
             connection.loop().execute(levels::run);
             new LeaseReaper(connection, replica, machine.leases()).start();
+            connection.loop().execute(new KeyReaper(connection, replica, machine.maps())::run);
             connection.loop().execute(new QuotaKeeper(connection, replica, machine.quota())::run);
             Connection.always(replica.stopped(), coordination::startClosing);
             return coordination;

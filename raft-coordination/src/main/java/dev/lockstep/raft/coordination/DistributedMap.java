@@ -1,12 +1,16 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.KeyRegistration;
+import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.MapScan;
 import dev.lockstep.raft.coordination.client.MapWatch;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.map.Mutation;
+import dev.lockstep.raft.coordination.map.Registration;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.MapFormat;
@@ -17,13 +21,14 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.Subscription;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A sorted map with revisions, transactions, lease-bound keys and watches. Thread-safe.
+ * A sorted map with revisions, transactions, keys that expire and watches. Thread-safe.
  *
  * <p>Reads and writes are linearizable, and internal retries never apply a write twice. Calls fail
  * with {@link NotDone} or {@link OutcomeUnknown}. A revision is an index of the group's log:
@@ -34,10 +39,12 @@ import java.util.function.Consumer;
  */
 public final class DistributedMap {
     private final Connection connection;
+    private final LeaseKeeper keeper;
     private final String name;
 
-    DistributedMap(Connection connection, String name) {
+    DistributedMap(Connection connection, LeaseKeeper keeper, String name) {
         this.connection = connection;
+        this.keeper = keeper;
         this.name = MapFormat.checkName(name);
     }
 
@@ -51,7 +58,7 @@ public final class DistributedMap {
         return connection.expose(read(key));
     }
 
-    /** Sets a value, detaches the key from any lease, and returns the revision. */
+    /** Sets a value, detaches the key from any lease or TTL, and returns the revision. */
     public long put(String key, Payload value) {
         return commit(Transaction.of(Write.put(key, value))).revision();
     }
@@ -76,15 +83,72 @@ public final class DistributedMap {
         return put(key, Payload.of(value), lease);
     }
 
+    /**
+     * Sets a value that is deleted after a time, even if this client has ended, and returns the
+     * revision. Any later put replaces or removes the TTL. The key stays visible until the group
+     * has deleted it, which is never early and normally about 100 ms late at most.
+     *
+     * @param ttl from 1 ms to 3,650 days
+     */
+    public long put(String key, Payload value, Duration ttl) {
+        return commit(Transaction.of(Write.put(key, value).withTtl(ttl))).revision();
+    }
+
+    /** Writes text in UTF-8, like {@link #put(String, Payload, Duration)}. */
+    public long put(String key, String value, Duration ttl) {
+        return put(key, Payload.of(value), ttl);
+    }
+
+    /**
+     * Sets a value under a new lease, replacing any other, and writes it again whenever the key is
+     * missing. Blocks for the first write; if that fails, the call throws and the lease is revoked.
+     *
+     * @param leaseTtl how long the key outlives this process: 100 ms to 365 days
+     */
+    public Registration register(String key, Payload value, Duration leaseTtl) {
+        return KeyRegistration.register(connection, keeper, name, Write.put(key, value), leaseTtl);
+    }
+
+    /** Registers text in UTF-8, like {@link #register(String, Payload, Duration)}. */
+    public Registration register(String key, String value, Duration leaseTtl) {
+        return register(key, Payload.of(value), leaseTtl);
+    }
+
     /** Deletes a key, and returns whether it existed. */
     public boolean delete(String key) {
         return commit(Transaction.when(Compare.exists(key)).then(Write.delete(key))).succeeded();
     }
 
     /**
+     * Deletes all keys with a prefix at one revision, and returns their number. The empty prefix
+     * matches the whole map.
+     *
+     * @throws NotDone with reason {@code REFUSED} if there are {@linkplain Write#deletePrefix too
+     *     many}; none is deleted then
+     */
+    public int deletePrefix(String prefix) {
+        return deleteAll(Write.deletePrefix(prefix));
+    }
+
+    /**
+     * Deletes the first keys with a prefix at one revision, and returns their number. To delete any
+     * number of keys, repeat the call until it returns 0.
+     *
+     * @param limit the most keys to delete; the call also stops at {@linkplain Write#deletePrefix
+     *     what one revision can delete}
+     */
+    public int deletePrefix(String prefix, int limit) {
+        if (limit < 1) {
+            throw new IllegalArgumentException("limit must be positive, but is " + limit);
+        }
+        return deleteAll(new Mutation.DeletePrefix(prefix, limit));
+    }
+
+    /**
      * Applies a transaction atomically, at one revision.
      *
-     * @throws NotDone with reason {@code REFUSED} if the chosen branch uses a lease that has ended
+     * @throws NotDone with reason {@code REFUSED} if the chosen branch uses a lease that has ended,
+     *     or deletes {@linkplain Write#deletePrefix too many keys}
      */
     public Transaction.Result commit(Transaction transaction) {
         return connection.await(
@@ -170,6 +234,11 @@ public final class DistributedMap {
     public Subscription observe(String prefix, Consumer<Listing> observer) {
         return MapWatch.listings(
                 connection, name, prefix, Objects.requireNonNull(observer, "observer"));
+    }
+
+    private int deleteAll(Mutation deletion) {
+        Payload command = MapFormat.commit(name, Transaction.of(deletion));
+        return connection.await(connection.submit(command, MapFormat::deletedKeys));
     }
 
     private CompletableFuture<Listing> scan(String prefix) {

@@ -2,8 +2,8 @@ package dev.lockstep.raft.coordination.map;
 
 import dev.lockstep.raft.model.Payload;
 
-/** A condition of a {@link Transaction}. */
-public sealed interface Compare {
+/** A condition on one key in a {@link Transaction}, and the factory of all conditions. */
+public sealed interface Compare extends Condition {
     /** Returns the key that is tested. */
     String key();
 
@@ -30,6 +30,19 @@ public sealed interface Compare {
     /** Requires that the key exists and has this text as its value. */
     static Compare value(String key, String value) {
         return value(key, Payload.of(value));
+    }
+
+    /**
+     * Requires that the lock, write lock, leadership or semaphore permit with this name is still
+     * held with this fencing token. A write lock that was downgraded no longer is.
+     */
+    static Condition lockHeld(String name, long token) {
+        return new Held(name, token, false);
+    }
+
+    /** Requires the same as {@link #lockHeld}, but also accepts a read lock. */
+    static Condition readLockHeld(String name, long token) {
+        return new Held(name, token, true);
     }
 
     /** The condition made by {@link Compare#exists}. */

@@ -7,7 +7,7 @@ import java.util.List;
  *
  * @param revision the revision, after which a watch can resume
  * @param puts the keys that were created or replaced
- * @param deletes the keys that were deleted, by a write or by the end of a lease
+ * @param deletes the keys that were deleted, by a write or by the end of a lease or TTL
  */
 public record MapChange(long revision, List<KeyValue> puts, List<String> deletes) {
     /** Copies the lists. */

@@ -39,13 +39,15 @@ public final class CoordinationMachine implements PublishingStateMachine {
     private final BucketTable buckets = new BucketTable();
     private final Quota quota = new Quota(structures.values());
     private final FeatureGate features = new FeatureGate();
+    private final MapTable maps;
     private long lastToken;
 
     public CoordinationMachine() {
         structures.put(Wire.LEASES, leases);
         PermitTable permits = new PermitTable();
         structures.put(Wire.PERMITS, permits);
-        structures.put(MapFormat.ID, new MapTable());
+        maps = new MapTable(permits);
+        structures.put(MapFormat.ID, maps);
         structures.put(CounterTable.ID, new CounterTable());
         structures.put(BucketTable.ID, buckets);
         structures.put(InspectionFormat.ID, new Inspection(leases, permits));
@@ -53,6 +55,10 @@ public final class CoordinationMachine implements PublishingStateMachine {
 
     public LeaseTable leases() {
         return leases;
+    }
+
+    public MapTable maps() {
+        return maps;
     }
 
     public Quota quota() {
@@ -86,6 +92,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
             case Wire.LEASES -> operation != LeaseTable.GRANT;
             case Wire.PERMITS ->
                     operation == PermitTable.RELEASE || operation == PermitTable.DOWNGRADE;
+            case MapFormat.ID -> operation == MapFormat.EXPIRE;
             case InspectionFormat.ID -> true;
             default -> command.byteAt(0) == Quota.ID;
         };

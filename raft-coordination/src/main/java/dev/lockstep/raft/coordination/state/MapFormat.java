@@ -1,9 +1,11 @@
 package dev.lockstep.raft.coordination.state;
 
 import dev.lockstep.raft.coordination.map.Compare;
+import dev.lockstep.raft.coordination.map.Condition;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.EventBatch;
@@ -14,6 +16,7 @@ import dev.lockstep.raft.model.Stamped;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,14 +29,20 @@ public final class MapFormat {
     static final int COMMIT = 1;
     static final int GET = 2;
     static final int PAGE = 3;
+    static final int EXTENDED_COMMIT = 4;
+    static final int EXPIRE = 5;
 
     static final int FAILED = 0;
     static final int SUCCEEDED = 1;
     static final int NO_LEASE = 2;
+    static final int TOO_MANY_KEYS = 3;
 
     private static final int EXISTS = 0;
     private static final int REVISION = 1;
     private static final int VALUE = 2;
+
+    private static final int EXPIRING_PUT = 2;
+    private static final int DELETE_PREFIX = 3;
 
     private static final int MAX_KEY_LENGTH = 512;
     private static final int MAX_VALUE_BYTES = 256 * 1024;
@@ -43,6 +52,9 @@ public final class MapFormat {
 
     /** A page, with the revision that last changed any key of the map, or 0 if the map is empty. */
     public record Page(Listing listing, long mapRevision) {}
+
+    /** A decoded transaction. */
+    public record Commit(String map, Transaction transaction) {}
 
     /** The length keeps one map's topics from being a prefix of another's. */
     public static String topic(String map, String keyPrefix) {
@@ -63,7 +75,7 @@ public final class MapFormat {
         return prefix;
     }
 
-    private static String checkKey(String key) {
+    public static String checkKey(String key) {
         if (key.isEmpty()) {
             throw new IllegalArgumentException("a key must not be empty");
         }
@@ -85,10 +97,25 @@ public final class MapFormat {
         return checkSize("the size of a value in bytes", size, MAX_VALUE_BYTES);
     }
 
+    public static Payload checkValue(Payload value) {
+        checkValueSize(value.size());
+        return value;
+    }
+
+    /** Encodes a command that responds with 1 if further keys have expired, and otherwise 0. */
+    public static Payload expire() {
+        return Wire.request(ID, EXPIRE, out -> {});
+    }
+
+    /** Uses the extended command only if necessary, because older versions cannot apply it. */
     public static Payload commit(String map, Transaction transaction) {
+        boolean extended =
+                !transaction.locks().isEmpty()
+                        || !transaction.alsoOnSuccess().isEmpty()
+                        || !transaction.alsoOnFailure().isEmpty();
         return Wire.request(
                 ID,
-                COMMIT,
+                extended ? EXTENDED_COMMIT : COMMIT,
                 out -> {
                     out.writeUTF(map);
                     out.writeByte(checkCount(transaction.conditions().size()));
@@ -97,7 +124,48 @@ public final class MapFormat {
                     }
                     writeBranch(out, transaction.onSuccess());
                     writeBranch(out, transaction.onFailure());
+                    if (extended) {
+                        writeExtension(out, checkTotals(transaction));
+                    }
                 });
+    }
+
+    private static Transaction checkTotals(Transaction transaction) {
+        checkCount(transaction.conditions().size() + transaction.locks().size());
+        checkCount(transaction.onSuccess().size() + transaction.alsoOnSuccess().size());
+        checkCount(transaction.onFailure().size() + transaction.alsoOnFailure().size());
+        return transaction;
+    }
+
+    private static void writeExtension(DataOutputStream out, Transaction transaction)
+            throws IOException {
+        out.writeByte(transaction.locks().size());
+        for (Condition.Held lock : transaction.locks()) {
+            out.writeUTF(Wire.checkName(lock.name()));
+            out.writeLong(lock.token());
+            out.writeBoolean(lock.orReadLock());
+        }
+        writeMutations(out, transaction.alsoOnSuccess());
+        writeMutations(out, transaction.alsoOnFailure());
+    }
+
+    private static void writeMutations(DataOutputStream out, List<Mutation> mutations)
+            throws IOException {
+        out.writeByte(mutations.size());
+        for (Mutation mutation : mutations) {
+            if (mutation instanceof Mutation.ExpiringPut expiring) {
+                out.writeUTF(checkKey(expiring.put().key()));
+                out.writeByte(EXPIRING_PUT);
+                writeValue(out, expiring.put().value());
+                out.writeLong(expiring.put().lease());
+                out.writeLong(expiring.ttl().toMillis());
+            } else {
+                Mutation.DeletePrefix deletion = (Mutation.DeletePrefix) mutation;
+                out.writeUTF(checkPrefix(deletion.prefix()));
+                out.writeByte(DELETE_PREFIX);
+                out.writeInt(deletion.limit());
+            }
+        }
     }
 
     private static void writeCondition(DataOutputStream out, Compare condition) throws IOException {
@@ -127,23 +195,71 @@ public final class MapFormat {
 
     /** Returns the leases to which a command may bind keys. */
     public static List<Long> leasesOf(Payload command) {
-        if (command.byteAt(0) != ID) {
+        if (command.byteAt(0) != ID || command.byteAt(1) == EXPIRE) {
             return List.of();
         }
         Transaction transaction =
-                Wire.decode(
-                        command.from(2),
-                        in -> {
-                            checkName(in.readUTF());
-                            return readTransaction(in);
-                        });
-        return Stream.concat(transaction.onSuccess().stream(), transaction.onFailure().stream())
-                .map(write -> write instanceof Write.Put put ? put.lease() : 0L)
+                Wire.decode(command.from(1), in -> readCommit(in.readByte(), in)).transaction();
+        return Stream.<Mutation>concat(
+                        transaction.mutations(true).stream(), transaction.mutations(false).stream())
+                .map(MapFormat::leaseOf)
                 .filter(lease -> lease != 0)
                 .toList();
     }
 
-    static Transaction readTransaction(DataInputStream in) throws IOException {
+    /** Returns the lease to which a change binds its key, or 0. */
+    static long leaseOf(Mutation mutation) {
+        if (mutation instanceof Mutation.ExpiringPut expiring) {
+            return expiring.put().lease();
+        }
+        return mutation instanceof Write.Put put ? put.lease() : 0;
+    }
+
+    /** Reads the fields of either kind of commit. */
+    public static Commit readCommit(int operation, DataInputStream in) throws IOException {
+        if (operation != COMMIT && operation != EXTENDED_COMMIT) {
+            throw new IllegalArgumentException("unknown map command");
+        }
+        String map = checkName(in.readUTF());
+        Transaction plain = readTransaction(in);
+        return new Commit(map, operation == COMMIT ? plain : readExtension(plain, in));
+    }
+
+    private static Transaction readExtension(Transaction plain, DataInputStream in)
+            throws IOException {
+        List<Condition.Held> locks = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            locks.add(
+                    new Condition.Held(
+                            Wire.checkName(in.readUTF()), in.readLong(), in.readBoolean()));
+        }
+        return checkTotals(
+                new Transaction(
+                        plain.conditions(),
+                        plain.onSuccess(),
+                        plain.onFailure(),
+                        locks,
+                        readMutations(in),
+                        readMutations(in)));
+    }
+
+    private static List<Mutation> readMutations(DataInputStream in) throws IOException {
+        List<Mutation> mutations = new ArrayList<>();
+        for (int left = in.readUnsignedByte(); left > 0; left--) {
+            String key = checkPrefix(in.readUTF());
+            mutations.add(
+                    switch (in.readByte()) {
+                        case EXPIRING_PUT ->
+                                new Write.Put(checkKey(key), readValue(in), in.readLong())
+                                        .withTtl(Duration.ofMillis(in.readLong()));
+                        case DELETE_PREFIX -> new Mutation.DeletePrefix(key, in.readInt());
+                        default -> throw new IllegalArgumentException("unknown kind of write");
+                    });
+        }
+        return mutations;
+    }
+
+    private static Transaction readTransaction(DataInputStream in) throws IOException {
         List<Compare> conditions = new ArrayList<>();
         for (int left = checkCount(in.readUnsignedByte()); left > 0; left--) {
             String key = checkKey(in.readUTF());
@@ -180,16 +296,52 @@ public final class MapFormat {
                 });
     }
 
+    /** Adds the number of keys that were deleted by prefix, for an extended commit. */
+    static Payload withDeletedKeys(Payload outcome, int deletedKeys) {
+        return Wire.encode(
+                out -> {
+                    out.write(outcome.toByteArray());
+                    out.writeInt(deletedKeys);
+                });
+    }
+
+    /** Returns the number of keys that an extended commit deleted by prefix. */
+    public static int deletedKeys(Payload response) {
+        checkApplied(response);
+        return response.from(1 + Long.BYTES).asByteBuffer().getInt();
+    }
+
+    public static boolean isLeaseMissing(Payload response) {
+        return response.byteAt(0) == NO_LEASE;
+    }
+
     public static Transaction.Result result(Payload response) {
-        long number = response.from(1).asLong();
-        if (response.byteAt(0) == NO_LEASE) {
+        checkApplied(response);
+        return new Transaction.Result(response.byteAt(0) == SUCCEEDED, number(response));
+    }
+
+    private static long number(Payload response) {
+        return response.from(1).asByteBuffer().getLong();
+    }
+
+    private static void checkApplied(Payload response) {
+        if (response.byteAt(0) == TOO_MANY_KEYS) {
+            throw new NotDone(
+                    NotDone.Reason.REFUSED,
+                    "one revision can delete at most "
+                            + PrefixDeletion.MAX_KEYS
+                            + " keys or "
+                            + PrefixDeletion.MAX_CHARACTERS
+                            + " characters of keys by prefix, so nothing was changed; call"
+                            + " deletePrefix(prefix, limit) until it returns 0");
+        }
+        if (isLeaseMissing(response)) {
             throw new NotDone(
                     NotDone.Reason.REFUSED,
                     "lease "
-                            + number
+                            + number(response)
                             + " has ended or never existed, so nothing was written; use a new lease");
         }
-        return new Transaction.Result(response.byteAt(0) == SUCCEEDED, number);
     }
 
     public static Payload get(String map, String key) {

@@ -1,29 +1,39 @@
 package dev.lockstep.raft.coordination.state;
 
 import dev.lockstep.raft.coordination.map.Compare;
+import dev.lockstep.raft.coordination.map.Condition;
 import dev.lockstep.raft.coordination.map.KeyValue;
+import dev.lockstep.raft.coordination.map.Mutation;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.KeyDeadlines.Deadline;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the current keys of all maps. A revision is a log index, so neither a deleted key nor an
  * empty map needs any state to keep revisions rising.
  */
-final class MapTable implements Structure {
+public final class MapTable implements Structure {
     private static final int PAGE_BYTES = 256 * 1024;
+
+    /** Bounds how long one expiry holds up the group. Changing it needs a new feature level. */
+    private static final int MAX_EXPIRIES = 1000;
 
     // The objects of a map, a key and a key's binding to a lease, without their strings and value.
     private static final int MAP_BYTES = 160;
@@ -31,7 +41,9 @@ final class MapTable implements Structure {
     private static final int BINDING_BYTES = 64;
 
     private final AtomicLong heapBytes = new AtomicLong();
-    private final Map<String, Keys> maps = new ConcurrentSkipListMap<>();
+    private final NavigableMap<String, Keys> maps = new ConcurrentSkipListMap<>();
+    private final KeyDeadlines deadlines = new KeyDeadlines();
+    private final PermitTable permits;
 
     /** Sorted, so that a restored replica publishes a lease's deletes in the same order. */
     private final TreeSet<Binding> bindings =
@@ -47,6 +59,10 @@ final class MapTable implements Structure {
         long revision;
     }
 
+    MapTable(PermitTable permits) {
+        this.permits = permits;
+    }
+
     @Override
     public QuotaPool pool() {
         return QuotaPool.DATA;
@@ -57,28 +73,72 @@ final class MapTable implements Structure {
         return heapBytes.get();
     }
 
+    /** Returns whether an expiry at this log time would delete a key. Thread-safe. */
+    public boolean hasExpiredKeys(long nowMillis) {
+        return deadlines.isAnyDue(nowMillis);
+    }
+
+    /** Returns the names after this one, each with the number of its keys. */
+    Stream<Map.Entry<String, Integer>> sizesAfter(String name) {
+        return maps.tailMap(name, false).entrySet().stream()
+                .map(map -> Map.entry(map.getKey(), map.getValue().entries.size()));
+    }
+
     @Override
     public Operation decode(DataInputStream in) throws IOException {
-        if (in.readByte() != MapFormat.COMMIT) {
-            throw new IllegalArgumentException("unknown map command");
+        int operation = in.readByte();
+        if (operation == MapFormat.EXPIRE) {
+            return Operation.requiring(MemberCapabilities.EXTENDED_COORDINATION, this::expire);
         }
-        String map = MapFormat.checkName(in.readUTF());
-        Transaction transaction = MapFormat.readTransaction(in);
-        return Operation.growing(
-                () -> growth(map, transaction), context -> commit(map, transaction, context));
+        MapFormat.Commit command = MapFormat.readCommit(operation, in);
+        boolean extended = operation == MapFormat.EXTENDED_COMMIT;
+        Operation commit =
+                Operation.growing(
+                        () -> growth(command.map(), command.transaction()),
+                        context -> commit(command.map(), command.transaction(), extended, context));
+        return extended
+                ? Operation.requiring(MemberCapabilities.EXTENDED_COORDINATION, commit)
+                : commit;
+    }
+
+    /** Other threads cannot read the locks, so a test of one allows for both outcomes. */
+    private long growth(String map, Transaction transaction) {
+        boolean keysMatch = keysMatch(map, transaction);
+        long growth = growth(map, transaction.mutations(keysMatch));
+        return keysMatch && !transaction.locks().isEmpty()
+                ? Math.max(growth, growth(map, transaction.mutations(false)))
+                : growth;
     }
 
     /** Deletes pay for puts. A branch writes each key at most once. */
-    private long growth(String map, Transaction transaction) {
+    private long growth(String map, List<? extends Mutation> branch) {
         long growth = 0;
-        for (Write write :
-                succeeds(map, transaction) ? transaction.onSuccess() : transaction.onFailure()) {
-            if (write instanceof Write.Put put) {
-                growth += bytesOf(map, put.key(), put.value(), put.lease());
+        for (Mutation mutation : branch) {
+            if (mutation instanceof Mutation.ExpiringPut expiring) {
+                growth += growth(map, expiring.put()) + KeyDeadlines.DEADLINE_BYTES;
+            } else if (mutation instanceof Write write) {
+                growth += growth(map, write);
             }
-            growth -= bytesOf(map, get(map, write.key()));
+        }
+        if (growth > 0) {
+            for (KeyValue entry : prefixDeletion(map, branch).entries()) {
+                growth -= storedBytes(map, entry);
+            }
         }
         return growth > 0 && !maps.containsKey(map) ? growth + bytesOf(map) : growth;
+    }
+
+    private long growth(String map, Write write) {
+        long after =
+                write instanceof Write.Put put
+                        ? bytesOf(map, put.key(), put.value(), put.lease())
+                        : 0;
+        return after - storedBytes(map, get(map, write.key()));
+    }
+
+    private long storedBytes(String map, @Nullable KeyValue entry) {
+        boolean expires = entry != null && deadlines.contains(map, entry.key());
+        return bytesOf(map, entry) + (expires ? KeyDeadlines.DEADLINE_BYTES : 0);
     }
 
     private static long bytesOf(String map) {
@@ -94,24 +154,72 @@ final class MapTable implements Structure {
         return KEY_BYTES + QuotaPool.heapBytes(key) + value.size() + bindingBytes;
     }
 
-    private boolean succeeds(String map, Transaction transaction) {
+    private boolean keysMatch(String map, Transaction transaction) {
         return transaction.conditions().stream().allMatch(c -> holds(c, get(map, c.key())));
     }
 
-    private Payload commit(String map, Transaction transaction, Context context) {
-        boolean succeeded = succeeds(map, transaction);
-        List<Write> writes = succeeded ? transaction.onSuccess() : transaction.onFailure();
-        for (Write write : writes) {
-            if (write instanceof Write.Put put
-                    && put.lease() != 0
-                    && !context.leaseExists(put.lease())) {
-                return MapFormat.outcome(MapFormat.NO_LEASE, put.lease());
+    private boolean locksAreHeld(Transaction transaction) {
+        for (Condition.Held lock : transaction.locks()) {
+            if (!permits.isHeld(lock.name(), lock.token(), lock.orReadLock())) {
+                return false;
             }
         }
-        writes.forEach(write -> write(map, write, context));
-        return MapFormat.outcome(
-                succeeded ? MapFormat.SUCCEEDED : MapFormat.FAILED,
-                context.command().position().index());
+        return true;
+    }
+
+    private PrefixDeletion prefixDeletion(String map, List<? extends Mutation> branch) {
+        Keys keys = maps.get(map);
+        return PrefixDeletion.of(
+                map, keys == null ? Collections.emptyNavigableMap() : keys.entries, branch);
+    }
+
+    private Payload commit(String map, Transaction transaction, boolean extended, Context context) {
+        boolean succeeded = keysMatch(map, transaction) && locksAreHeld(transaction);
+        List<? extends Mutation> branch = transaction.mutations(succeeded);
+        for (Mutation mutation : branch) {
+            long lease = MapFormat.leaseOf(mutation);
+            if (lease != 0 && !context.leaseExists(lease)) {
+                return MapFormat.outcome(MapFormat.NO_LEASE, lease);
+            }
+        }
+        PrefixDeletion deletion = prefixDeletion(map, branch);
+        if (deletion.isTooLarge()) {
+            return MapFormat.outcome(MapFormat.TOO_MANY_KEYS, 0);
+        }
+        for (KeyValue entry : deletion.entries()) {
+            write(map, Write.delete(entry.key()), context);
+        }
+        for (Mutation mutation : branch) {
+            if (mutation instanceof Mutation.ExpiringPut expiring) {
+                write(map, expiring.put(), context);
+                long atMillis = context.command().timestampMillis() + expiring.ttl().toMillis();
+                setDeadline(map, expiring.put().key(), atMillis);
+            } else if (mutation instanceof Write write) {
+                write(map, write, context);
+            }
+        }
+        Payload outcome =
+                MapFormat.outcome(
+                        succeeded ? MapFormat.SUCCEEDED : MapFormat.FAILED,
+                        context.command().position().index());
+        return extended ? MapFormat.withDeletedKeys(outcome, deletion.entries().size()) : outcome;
+    }
+
+    /** Refers to the strings that the index of keys already holds. */
+    private void setDeadline(String map, String key, long atMillis) {
+        String storedKey = Objects.requireNonNull(get(map, key)).key();
+        deadlines.add(new Deadline(maps.ceilingKey(map), storedKey, atMillis));
+        heapBytes.addAndGet(KeyDeadlines.DEADLINE_BYTES);
+    }
+
+    private Payload expire(Context context) {
+        long nowMillis = context.command().timestampMillis();
+        Deadline due = deadlines.firstDue(nowMillis);
+        for (int count = 0; due != null && count < MAX_EXPIRIES; count++) {
+            write(due.map(), Write.delete(due.key()), context);
+            due = deadlines.firstDue(nowMillis);
+        }
+        return Payload.of(due == null ? 0L : 1L);
     }
 
     private static boolean holds(Compare condition, @Nullable KeyValue entry) {
@@ -143,6 +251,9 @@ final class MapTable implements Structure {
             key = before.key(); // the index keeps this instance
             heapBytes.addAndGet(-bytesOf(map, before));
             bindings.remove(new Binding(before.lease(), map, key));
+            if (deadlines.remove(map, key)) {
+                heapBytes.addAndGet(-KeyDeadlines.DEADLINE_BYTES);
+            }
         }
         KeyValue after = null;
         if (write instanceof Write.Put put) {
@@ -242,6 +353,7 @@ final class MapTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         maps.clear();
         bindings.clear();
+        deadlines.clear();
         heapBytes.set(0);
         for (int mapsLeft = in.readInt(); mapsLeft > 0; mapsLeft--) {
             String name = in.readUTF();
@@ -252,6 +364,26 @@ final class MapTable implements Structure {
             }
             maps.put(name, keys);
             heapBytes.addAndGet(bytesOf(name));
+        }
+    }
+
+    @Override
+    public SnapshotSource snapshotExtension() {
+        List<Deadline> copy = deadlines.copy();
+        return out -> {
+            out.writeInt(copy.size());
+            for (Deadline deadline : copy) {
+                out.writeUTF(deadline.map());
+                out.writeUTF(deadline.key());
+                out.writeLong(deadline.atMillis());
+            }
+        };
+    }
+
+    @Override
+    public void restoreExtension(DataInputStream in) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            setDeadline(in.readUTF(), in.readUTF(), in.readLong());
         }
     }
 }
