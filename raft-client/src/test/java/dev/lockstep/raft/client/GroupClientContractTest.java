@@ -20,6 +20,7 @@ import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the contract of {@link GroupClient} against a local group and a remote client. */
 class GroupClientContractTest {
     private static final Payload X = Payload.of("x");
+    private static final Duration TIMEOUT = Duration.ofSeconds(25);
 
     @Nested
     class Local extends Contract {
@@ -53,7 +55,8 @@ class GroupClientContractTest {
         @Override
         GroupClient connect(Executor callbacks) throws IOException {
             openGroup(null);
-            RaftClient.Builder builder = seeded(cluster.serve("n1", ClientServer.builder()));
+            RaftClient.Builder builder =
+                    seeded(cluster.serve("n1", ClientServer.builder())).timeout(TIMEOUT);
             return cluster.remote(callbacks == null ? builder : builder.callbacks(callbacks));
         }
     }
@@ -69,7 +72,7 @@ class GroupClientContractTest {
 
         GroupClient openGroup(Executor callbacks) throws IOException {
             cluster = new TestCluster(directory);
-            cluster.options.maxPayloadBytes(1024);
+            cluster.options.maxPayloadBytes(1024).proposalTimeout(TIMEOUT);
             cluster.reserve("n1");
             RaftHost.Builder builder = cluster.builder("n1");
             RaftHost host = (callbacks == null ? builder : builder.callbacks(callbacks)).start();
@@ -99,6 +102,11 @@ class GroupClientContractTest {
                 assertThat(read.index()).isGreaterThanOrEqualTo(write.index());
             }
             assertThat(group.history()).isPresent().isEqualTo(cluster.local("n1").history());
+        }
+
+        @Test
+        void reportsItsConfiguredTimeout() throws Exception {
+            assertThat(connect(null).callTimeout()).isEqualTo(TIMEOUT);
         }
 
         @Test

@@ -32,7 +32,10 @@ public interface Permit extends AutoCloseable {
      */
     CompletableFuture<Void> releaseAsync();
 
-    /** Releases this permit like {@link #releaseAsync}, and waits for that. */
+    /**
+     * Releases this permit like {@link #releaseAsync}, and waits for that up to the group's
+     * timeout. The release goes on after that time.
+     */
     @Override
     void close();
 }

@@ -56,7 +56,7 @@ final class Permits {
 
     /** Turns a write lock that this object granted into a read lock, and waits for that. */
     void downgrade(Permit writeLock) {
-        connection.await(acquisitions.downgrade(((Handle) writeLock).acquisition));
+        connection.awaitUpToTimeout(acquisitions.downgrade(((Handle) writeLock).acquisition));
     }
 
     int held(String queue) {
@@ -109,7 +109,7 @@ final class Permits {
 
         @Override
         public void close() {
-            connection.await(acquisitions.release(acquisition));
+            connection.awaitUpToTimeout(acquisitions.release(acquisition));
         }
     }
 }

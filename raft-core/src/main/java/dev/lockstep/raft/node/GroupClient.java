@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.Stamped;
 import dev.lockstep.raft.runtime.subscription.SubscriberThreads;
 import dev.lockstep.raft.spi.ReadLevel;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +40,15 @@ public interface GroupClient {
      */
     default Optional<UUID> history() {
         return Optional.empty();
+    }
+
+    /**
+     * Returns the time after which a proposal or read fails: the {@code proposalTimeout} of a local
+     * group, or the {@code timeout} of a remote client. Libraries on top of this interface apply it
+     * to their own calls, so a wrapper should delegate this method. Default: 10 seconds.
+     */
+    default Duration callTimeout() {
+        return Duration.ofSeconds(10);
     }
 
     /** Returns a view of this group that uses the types of its {@link TypedStateMachine}. */

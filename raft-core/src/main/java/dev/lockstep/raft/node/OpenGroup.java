@@ -19,6 +19,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.StateMachine;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -42,6 +43,11 @@ final class OpenGroup implements RaftGroup {
     @Override
     public GroupId id() {
         return handle.group();
+    }
+
+    @Override
+    public Duration callTimeout() {
+        return handle.options().proposalTimeout();
     }
 
     @Override

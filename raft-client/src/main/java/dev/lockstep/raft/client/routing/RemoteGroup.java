@@ -13,6 +13,7 @@ import dev.lockstep.raft.node.HistoryPinning;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -88,6 +89,11 @@ record RemoteGroup(
                         afterIndex,
                         false),
                 response -> ((Response.Events) response).page());
+    }
+
+    @Override
+    public Duration callTimeout() {
+        return client.settings().timeout();
     }
 
     @Override

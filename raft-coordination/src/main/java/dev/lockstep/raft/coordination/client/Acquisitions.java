@@ -103,7 +103,7 @@ public final class Acquisitions {
 
     private void limit(Acquisition acquisition, long timeoutNanos) {
         if (!acquisition.waits) {
-            unlessDecided(acquisition, Connection.RETRY_WINDOW_NANOS, () -> withdraw(acquisition));
+            unlessDecided(acquisition, connection.timeoutNanos(), () -> withdraw(acquisition));
         } else if (timeoutNanos < MAX_TIMEOUT_NANOS) {
             unlessDecided(
                     acquisition,
@@ -113,7 +113,12 @@ public final class Acquisitions {
                         long extraNanos =
                                 acquisition.queued
                                         ? 0
-                                        : Math.max(0, MIN_RESPONSE_WAIT_NANOS - timeoutNanos);
+                                        : Math.max(
+                                                0,
+                                                Math.min(
+                                                                MIN_RESPONSE_WAIT_NANOS,
+                                                                connection.timeoutNanos())
+                                                        - timeoutNanos);
                         unlessDecided(acquisition, extraNanos, () -> withdraw(acquisition));
                     });
         }

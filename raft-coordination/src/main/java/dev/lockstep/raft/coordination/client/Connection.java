@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -34,10 +36,15 @@ import org.jspecify.annotations.Nullable;
  * callback nor a burst of calls delays a keep-alive or the news of a loss.
  */
 public final class Connection {
-    static final long RETRY_WINDOW_NANOS = 10_000_000_000L;
+    /**
+     * How long a call may outlast its timeout. An attempt that began with the call ends in that
+     * time, with a more exact failure than the call's own deadline can give.
+     */
+    static final long GRACE_NANOS = 500_000_000;
 
     private final GroupClient group;
     private final Clock clock;
+    private final long timeoutNanos;
     private final @Nullable Workers workers;
     private final EventLoop loop;
     private final Executor dispatcher;
@@ -58,6 +65,7 @@ public final class Connection {
     public Connection(GroupClient group, Clock clock, @Nullable Workers workers) {
         this.clock = clock;
         this.workers = workers;
+        timeoutNanos = group.callTimeout().toNanos();
         Workers loops = workers != null ? workers : name -> new DaemonLoop(name, clock);
         if (workers == null && group instanceof DirectCompletion remote) {
             CombiningLoop combining = new CombiningLoop(new DaemonLoop("coordination", clock));
@@ -192,7 +200,42 @@ public final class Connection {
     /** Returns a test for whether a call that starts now may still be retried. */
     BooleanSupplier retryWindow() {
         long startNanos = clock.nanoTime();
-        return () -> clock.nanoTime() - startNanos < RETRY_WINDOW_NANOS;
+        return () -> clock.nanoTime() - startNanos < timeoutNanos;
+    }
+
+    /** Returns the group's timeout for one call. */
+    long timeoutNanos() {
+        return timeoutNanos;
+    }
+
+    /**
+     * Returns a copy of a future that fails as an unknown outcome after the timeout.
+     *
+     * @param late receives a result that arrives after that
+     */
+    <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future, Consumer<T> late) {
+        CompletableFuture<T> copy = new CompletableFuture<>();
+        EventLoop.Cancellation timer =
+                after(timeoutNanos + GRACE_NANOS, () -> copy.completeExceptionally(timedOut()));
+        always(future, () -> dispatch(timer::cancel));
+        when(
+                future,
+                value -> {
+                    if (!copy.complete(value)) {
+                        late.accept(value);
+                    }
+                },
+                copy::completeExceptionally);
+        return copy;
+    }
+
+    OutcomeUnknown timedOut() {
+        return new OutcomeUnknown(
+                "group "
+                        + group.id()
+                        + " did not respond within "
+                        + TimeUnit.NANOSECONDS.toMillis(timeoutNanos)
+                        + " ms; the call may still take effect");
     }
 
     public EventLoop.Cancellation after(long delayNanos, Runnable task) {
@@ -273,6 +316,33 @@ public final class Connection {
             if (interrupted) {
                 Thread.currentThread().interrupt();
             }
+        }
+    }
+
+    /**
+     * Waits up to the timeout for work that never fails, and that goes on if the caller stops
+     * waiting. Preserves the interrupt status.
+     */
+    public void awaitUpToTimeout(CompletableFuture<?> work) {
+        long deadlineNanos = clock.nanoTime() + timeoutNanos;
+        boolean interrupted = false;
+        for (long left = timeoutNanos;
+                left > 0 && !work.isDone();
+                left = deadlineNanos - clock.nanoTime()) {
+            try {
+                if (workers == null) {
+                    work.get(left, TimeUnit.NANOSECONDS);
+                } else if (!workers.await(work, Duration.ofNanos(left))) {
+                    interrupted |= Thread.interrupted();
+                }
+            } catch (InterruptedException e) {
+                interrupted = true;
+            } catch (ExecutionException | TimeoutException ended) {
+                break;
+            }
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
         }
     }
 

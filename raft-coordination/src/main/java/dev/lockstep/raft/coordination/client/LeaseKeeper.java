@@ -34,11 +34,20 @@ public final class LeaseKeeper {
 
     /** Grants a lease. A retry may leave an unused lease behind, which expires. Thread-safe. */
     public CompletableFuture<KeptLease> grant(Duration ttl) {
-        return grant(ttl, new CompletableFuture<>());
+        return grantWithRetries(ttl, new CompletableFuture<>());
     }
 
-    /** Grants a lease, but sends nothing once {@code abandoned} is done. */
+    /** Grants a lease within the timeout, and sends nothing once {@code abandoned} is done. */
     public CompletableFuture<KeptLease> grant(Duration ttl, CompletableFuture<?> abandoned) {
+        return connection.withTimeout(
+                grantWithRetries(ttl, abandoned),
+                late -> {
+                    CompletableFuture<Void> unused = revoke(late);
+                });
+    }
+
+    private CompletableFuture<KeptLease> grantWithRetries(
+            Duration ttl, CompletableFuture<?> abandoned) {
         BooleanSupplier inTime = connection.retryWindow();
         return connection.call(
                 () ->
@@ -116,7 +125,7 @@ public final class LeaseKeeper {
                                     () -> sendRevocation(lease, command),
                                     failure -> inTime.getAsBoolean());
                         });
-        return CompletableFuture.allOf(revoked);
+        return connection.withTimeout(CompletableFuture.allOf(revoked), late -> {});
     }
 
     /** A lease of a former history has nothing left to revoke. */

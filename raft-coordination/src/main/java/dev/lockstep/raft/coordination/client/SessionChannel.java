@@ -18,6 +18,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The session keeps the order of the writes in flight. After a rejection nothing is sent until
  * all of those have ended. The rejected writes are then sent again in order, except any that a
  * later success of the same thread has overtaken.
+ *
+ * <p>A write ends with the group's timeout. Only an asynchronous one may wait longer, for as long
+ * as the queue keeps moving.
  */
 final class SessionChannel {
     /** Well below a leader's default limits, so that a burst waits here and is not rejected. */
@@ -34,6 +38,8 @@ final class SessionChannel {
 
     /** A shorter queue accepts writes however slowly it moves, as during an outage. */
     private static final int LONG_QUEUE_WRITES = 100;
+
+    private static final long EXPIRY_INTERVAL_NANOS = 250_000_000;
 
     /** A thread that writes. Its field is confined to the loop. */
     static final class Writer {
@@ -88,6 +94,9 @@ final class SessionChannel {
     private @Nullable RaftSession session;
     private long lastOrder;
     private long inFlightBytes;
+    private long lastSuccessNanos;
+    private boolean expiryScheduled;
+    private @Nullable Throwable lastFailure;
 
     /** Nothing is sent while more writes than this are in flight. */
     private int resumeAtInFlight = Integer.MAX_VALUE;
@@ -102,6 +111,7 @@ final class SessionChannel {
 
     SessionChannel(Connection connection) {
         this.connection = connection;
+        lastSuccessNanos = connection.clock().nanoTime();
     }
 
     void submit(Write<?> write, boolean isAsynchronous) {
@@ -111,8 +121,7 @@ final class SessionChannel {
         }
         write.startNanos = connection.clock().nanoTime();
         if (waiting.size() >= LONG_QUEUE_WRITES
-                && write.startNanos - waiting.element().startNanos
-                        > Connection.RETRY_WINDOW_NANOS) {
+                && write.startNanos - waiting.element().startNanos > connection.timeoutNanos()) {
             write.result.completeExceptionally(backlog());
             return;
         }
@@ -121,7 +130,58 @@ final class SessionChannel {
         if (isAsynchronous) {
             asynchronous.add(write);
         }
+        scheduleExpiry();
         sendWaiting();
+    }
+
+    private void scheduleExpiry() {
+        if (!expiryScheduled && !(waiting.isEmpty() && inFlight.isEmpty())) {
+            expiryScheduled = true;
+            connection.after(EXPIRY_INTERVAL_NANOS, this::expire);
+        }
+    }
+
+    /** Ends the writes whose time has gone into queueing, opening a session or earlier attempts. */
+    private void expire() {
+        expiryScheduled = false;
+        long oldestNanos =
+                connection.clock().nanoTime() - connection.timeoutNanos() - Connection.GRACE_NANOS;
+        boolean stalled = lastSuccessNanos - oldestNanos <= 0;
+        Predicate<Write<?>> overdue =
+                write ->
+                        write.startNanos - oldestNanos <= 0
+                                && (stalled || !asynchronous.contains(write));
+        // These stay in flight until their attempts end, so that a release does not overtake them.
+        for (Write<?> write : inFlight.stream().filter(overdue).toList()) {
+            write.result.completeExceptionally(connection.timedOut());
+        }
+        if (!waiting.isEmpty() && waiting.element().startNanos - oldestNanos <= 0) {
+            List<Write<?>> unsent = waiting.stream().filter(overdue).toList();
+            waiting.removeIf(overdue);
+            unsent.forEach(write -> fail(write, notSentInTime(stalled)));
+        }
+        scheduleExpiry();
+    }
+
+    private NotDone notSentInTime(boolean stalled) {
+        String message =
+                "the write timed out after "
+                        + Duration.ofNanos(connection.timeoutNanos()).toMillis()
+                        + " ms and had no effect: ";
+        if (!stalled) {
+            return new Overloaded(
+                    message + "earlier writes of this client were still queued",
+                    Duration.ofSeconds(1));
+        }
+        if (lastFailure instanceof Overloaded last) {
+            return new Overloaded(message + last.getMessage(), last.retryAfter());
+        }
+        return new NotDone(
+                lastFailure instanceof NotDone last ? last.reason() : NotDone.Reason.NO_LEADER,
+                message
+                        + (lastFailure == null
+                                ? "the group did not respond"
+                                : lastFailure.getMessage()));
     }
 
     /** Bounds the queue of an application that keeps writing faster than the group commits. */
@@ -129,8 +189,8 @@ final class SessionChannel {
         return new Overloaded(
                 waiting.size()
                         + " writes of this client are waiting to be sent, the oldest for more than "
-                        + Duration.ofNanos(Connection.RETRY_WINDOW_NANOS).toSeconds()
-                        + " s; nothing was done. Wait for earlier writes before you make more",
+                        + Duration.ofNanos(connection.timeoutNanos()).toMillis()
+                        + " ms; nothing was done. Wait for earlier writes before you make more",
                 Duration.ofSeconds(1));
     }
 
@@ -245,6 +305,8 @@ final class SessionChannel {
         if (attemptEnded(write)) {
             write.writer.lastSucceeded = Math.max(write.writer.lastSucceeded, write.order);
             backoffNanos = Retry.MIN_DELAY_NANOS;
+            lastSuccessNanos = connection.clock().nanoTime();
+            lastFailure = null;
             write.complete(response);
             ended(write);
             sendWaiting();
@@ -262,7 +324,7 @@ final class SessionChannel {
             closeSession();
             resumeAtInFlight = 0;
         }
-        if (failure instanceof NotDone && Retry.isTransient(failure)) {
+        if (failure instanceof NotDone && Retry.isTransient(failure) && !write.result.isDone()) {
             write.rejection = failure;
             waiting.add(write);
             rejected = true;
@@ -277,7 +339,8 @@ final class SessionChannel {
 
     /** Fails all waiting writes, or those that have waited too long for a group that is failing. */
     private void failWaiting(Throwable failure, boolean all) {
-        long oldestNanos = connection.clock().nanoTime() - Connection.RETRY_WINDOW_NANOS;
+        lastFailure = all ? null : failure;
+        long oldestNanos = connection.clock().nanoTime() - connection.timeoutNanos();
         while (!waiting.isEmpty() && (all || waiting.element().startNanos - oldestNanos <= 0)) {
             fail(
                     waiting.remove(),

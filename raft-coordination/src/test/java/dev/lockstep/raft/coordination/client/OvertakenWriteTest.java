@@ -10,6 +10,7 @@ import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Clock;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -36,7 +37,9 @@ class OvertakenWriteTest {
                     stub(
                             GroupClient.class,
                             (proxy, method, arguments) ->
-                                    CompletableFuture.completedFuture(session)),
+                                    method.getName().equals("callTimeout")
+                                            ? Duration.ofSeconds(10)
+                                            : CompletableFuture.completedFuture(session)),
                     Clock.SYSTEM,
                     null);
 

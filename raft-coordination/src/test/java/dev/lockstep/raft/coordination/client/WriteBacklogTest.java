@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.spi.Clock;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -27,7 +28,10 @@ class WriteBacklogTest {
                 Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
-                        (proxy, method, arguments) -> result.get()));
+                        (proxy, method, arguments) ->
+                                method.getName().equals("callTimeout")
+                                        ? Duration.ofSeconds(10)
+                                        : result.get()));
     }
 
     @AfterEach
@@ -48,7 +52,7 @@ class WriteBacklogTest {
     @Test
     void burstIsQueuedButALongBacklogRejectsMore() {
         assertThat(write(5000)).isNotDone();
-        nanos.addAndGet(Connection.RETRY_WINDOW_NANOS + 1);
+        nanos.addAndGet(connection.timeoutNanos() + 1);
         assertThat(write(1).handle((value, failure) -> failure).getNow(null))
                 .isInstanceOf(Overloaded.class);
     }
@@ -56,7 +60,7 @@ class WriteBacklogTest {
     @Test
     void shortQueueKeepsAcceptingDuringAnOutage() {
         assertThat(write(5)).isNotDone();
-        nanos.addAndGet(Connection.RETRY_WINDOW_NANOS + 1);
+        nanos.addAndGet(connection.timeoutNanos() + 1);
         assertThat(write(1)).isNotDone();
     }
 }
