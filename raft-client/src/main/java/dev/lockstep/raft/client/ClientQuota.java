@@ -50,14 +50,18 @@ final class ClientQuota {
         connections--;
     }
 
-    /** Counts a request until {@link #release}, or throws {@link NotDone}. */
-    void acquire(Request request) {
+    /**
+     * Counts a request until {@link #release}, or throws {@link NotDone}.
+     *
+     * @param reserved whether it may exceed the limits on requests in flight
+     */
+    void acquire(Request request, boolean reserved) {
         if (request.dataBytes() > limits.requestBytes) {
             throw new NotDone(
                     NotDone.Reason.TOO_LARGE,
                     "the request exceeds maxRequestBytes; nothing was done");
         }
-        if (requestBytes > 0 && requestBytes + request.dataBytes() > limits.bytes) {
+        if (!reserved && requestBytes > 0 && requestBytes + request.dataBytes() > limits.bytes) {
             throw overloaded("maxBytesPerClient");
         }
         if (request instanceof Request.NextEvents) {
@@ -72,7 +76,7 @@ final class ClientQuota {
             }
             subscriptions++;
         } else {
-            if (requests >= limits.requests) {
+            if (!reserved && requests >= limits.requests) {
                 throw overloaded("maxRequestsPerClient");
             }
             requests++;

@@ -41,15 +41,18 @@ final class ConnectionMemory {
         return results;
     }
 
-    /** Charges a request until {@link #release}, or throws {@link Overloaded}. */
-    void acquire(Request.ToGroup request) {
+    /**
+     * Charges a request until {@link #release}. Throws {@link Overloaded} unless it is reserved.
+     */
+    void acquire(Request.ToGroup request, boolean reserved) {
         MemoryBudget.Account account = requests.get(request.group());
         if (account == null) {
             account = budget.account(MemoryUse.REQUESTS);
             requests.put(request.group(), account);
         }
         long bytes = weightBytes(request);
-        if (account.bytes() + bytes <= GUARANTEED_BYTES
+        if (reserved
+                || account.bytes() + bytes <= GUARANTEED_BYTES
                 || request instanceof Request.KeepAlive
                 || request instanceof Request.CloseSession) {
             account.charge(bytes);

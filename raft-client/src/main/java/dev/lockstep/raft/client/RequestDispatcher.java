@@ -35,6 +35,11 @@ final class RequestDispatcher {
 
     private static final int MAX_REJECTIONS = 1024;
 
+    /** This many small urgent commands of a connection may exceed its client's limits. */
+    private static final int RESERVED_REQUESTS = 64;
+
+    private static final int RESERVED_REQUEST_BYTES = 1024;
+
     private final ServerRuntime server;
     private final ClientIdentity client;
     private final RequestAuthorizer authorizer;
@@ -50,6 +55,7 @@ final class RequestDispatcher {
     private @Nullable String lastValidGroup;
     private boolean authorized;
     private int running;
+    private int runningUrgent;
 
     RequestDispatcher(
             ServerRuntime server,
@@ -130,6 +136,7 @@ final class RequestDispatcher {
             return;
         }
         running++;
+        runningUrgent += request.isUrgent() ? 1 : 0;
         try {
             start(id, request, served);
         } catch (IllegalArgumentException e) {
@@ -165,9 +172,13 @@ final class RequestDispatcher {
         if (needsLeader(request)) {
             served.requireLeader();
         }
-        quota.acquire(request);
+        boolean reserved =
+                request.isUrgent()
+                        && request.dataBytes() <= RESERVED_REQUEST_BYTES
+                        && runningUrgent < RESERVED_REQUESTS;
+        quota.acquire(request, reserved);
         try {
-            memory.acquire(request);
+            memory.acquire(request, reserved);
         } catch (NotDone e) {
             quota.release(request);
             throw e;
@@ -320,6 +331,7 @@ final class RequestDispatcher {
 
     private void finish(long id, Request.ToGroup request, Response response) {
         running--;
+        runningUrgent -= request.isUrgent() ? 1 : 0;
         quota.release(request);
         memory.release(request);
         if (request instanceof Request.NextEvents) {
@@ -362,6 +374,7 @@ final class RequestDispatcher {
         // An earlier client numbers no epochs for its session commands, and sends 0.
         if (request instanceof Request.Proposal proposal
                 && proposal.epoch() != 0
+                && !proposal.isUrgent()
                 && failure.isRetryable()) {
             if (rejections.size() >= MAX_REJECTIONS) {
                 rejections.clear(); // safe, because the client enforces the order

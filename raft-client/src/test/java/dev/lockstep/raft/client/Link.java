@@ -9,12 +9,17 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** A TCP relay that can discard responses or requests while its connections stay open. */
 final class Link implements AutoCloseable {
     volatile boolean silent;
     volatile boolean dropsRequests;
+
+    /** Limits the bandwidth of each connection. */
+    volatile long pausePerChunkNanos;
+
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
@@ -44,6 +49,7 @@ final class Link implements AutoCloseable {
                                 for (int size; (size = from.getInputStream().read(bytes)) > 0; ) {
                                     if (!discard.getAsBoolean()) {
                                         to.getOutputStream().write(bytes, 0, size);
+                                        LockSupport.parkNanos(pausePerChunkNanos);
                                     }
                                 }
                             }

@@ -65,7 +65,14 @@ final class TestCluster implements AutoCloseable {
      * size, or empty for the count.
      */
     static class Counter implements PublishingStateMachine {
+        static final Payload ESSENTIAL = Payload.of("keep-alive");
+
         private long count;
+
+        @Override
+        public boolean isEssential(Payload command) {
+            return command.equals(ESSENTIAL);
+        }
 
         @Override
         public Payload apply(Command command, EventSink events) {

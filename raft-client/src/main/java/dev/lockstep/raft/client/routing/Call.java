@@ -75,6 +75,15 @@ final class Call {
         return request instanceof Request.Proposal;
     }
 
+    boolean isUrgent() {
+        return request.isUrgent();
+    }
+
+    /** Returns whether this is a command that {@link ProposalOrder} keeps in order. */
+    boolean isOrdered() {
+        return isProposal() && !isUrgent();
+    }
+
     boolean isPlainProposal() {
         return request instanceof Request.Propose;
     }

@@ -14,6 +14,7 @@ import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.ResultAccount;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -45,12 +46,16 @@ public final class ClientRuntime {
 
     static final long MAX_PENDING_BYTES = Math.min(64 << 20, HEAP_SHARE_BYTES);
 
+    /** Urgent calls have a limit of their own, which other calls cannot use up. */
+    private static final long MAX_URGENT_BYTES = 4 << 20;
+
     private final ClientSettings settings;
     private final NetworkLoop loop;
     private final CallbackThread callbacks;
     private final ExecutorService lookups =
             Executors.newCachedThreadPool(new DefaultThreadFactory("lockstep-client-dns", true));
     private final AtomicLong pendingBytes = new AtomicLong();
+    private final AtomicLong urgentBytes = new AtomicLong();
     private final AtomicLong undeliveredBytes = new AtomicLong();
     private final Map<String, GroupHistory> histories = new ConcurrentHashMap<>();
     private boolean closed; // guarded by this
@@ -58,6 +63,7 @@ public final class ClientRuntime {
     // Confined to the loop.
     private final Map<String, GroupCalls> groups = new HashMap<>();
     private final Map<Address, Connection> connections = new HashMap<>();
+    private final Map<Address, Connection> spareConnections = new HashMap<>();
     private final Set<RemoteSession> sessions = new HashSet<>();
     private final Set<Address> referrals = new LinkedHashSet<>();
     private final Map<Address, List<Address>> alternatives = new HashMap<>();
@@ -127,7 +133,7 @@ public final class ClientRuntime {
                             Runnable completion = completion(future, kept, mapper);
                             delivery.deliver(
                                     () -> {
-                                        pendingBytes.addAndGet(-Call.weightBytes(request));
+                                        counterOf(request).addAndGet(-Call.weightBytes(request));
                                         if (resultBytes > 0) {
                                             undeliveredBytes.addAndGet(-resultBytes);
                                         }
@@ -218,16 +224,22 @@ public final class ClientRuntime {
         if (closed) {
             return closedFailure();
         }
-        if (!call.awaitsEvents() && pendingBytes.get() >= MAX_PENDING_BYTES) {
+        AtomicLong counter = counterOf(call.request);
+        long limitBytes = call.isUrgent() ? MAX_URGENT_BYTES : MAX_PENDING_BYTES;
+        if (!call.awaitsEvents() && counter.get() >= limitBytes) {
             return new Overloaded(
                     "this client has "
-                            + (MAX_PENDING_BYTES >> 20)
+                            + (limitBytes >> 20)
                             + " MiB of pending requests; nothing was done. Wait for some to complete",
                     Duration.ofMillis(100));
         }
-        pendingBytes.addAndGet(Call.weightBytes(call.request));
+        counter.addAndGet(Call.weightBytes(call.request));
         loop.execute(() -> start(call));
         return null;
+    }
+
+    private AtomicLong counterOf(Request.ToGroup request) {
+        return request.isUrgent() ? urgentBytes : pendingBytes;
     }
 
     /** Starts a call regardless of the limit on pending requests. Call this on the loop. */
@@ -243,7 +255,22 @@ public final class ClientRuntime {
 
     /** Returns a connection that is open or opening. */
     Connection connection(Address address) {
-        Connection connection = connections.get(address);
+        return connection(connections, address);
+    }
+
+    /** Returns a second connection to a host; see {@link UrgentRoute}. */
+    Connection spareConnection(Address address) {
+        return connection(spareConnections, address);
+    }
+
+    private List<Connection> allConnections() {
+        List<Connection> all = new ArrayList<>(connections.values());
+        all.addAll(spareConnections.values());
+        return all;
+    }
+
+    private Connection connection(Map<Address, Connection> open, Address address) {
+        Connection connection = open.get(address);
         if (connection == null || connection.isClosed()) {
             connection =
                     new Connection(
@@ -252,7 +279,7 @@ public final class ClientRuntime {
                             loop,
                             this::referred,
                             others -> resolved(address, others));
-            connections.put(address, connection);
+            open.put(address, connection);
             lookups.execute(connection::open);
         }
         return connection;
@@ -291,8 +318,9 @@ public final class ClientRuntime {
         if (stopped) {
             return;
         }
-        List.copyOf(connections.values()).forEach(connection -> connection.tick(elapsedMillis));
+        allConnections().forEach(connection -> connection.tick(elapsedMillis));
         connections.values().removeIf(Connection::isClosed);
+        spareConnections.values().removeIf(Connection::isClosed);
         groups.values().forEach(group -> group.tick(elapsedMillis));
         long now = System.nanoTime();
         sessions.forEach(session -> session.keepAliveIfDue(now));
@@ -313,7 +341,7 @@ public final class ClientRuntime {
                 () -> {
                     stopped = true;
                     groups.values().forEach(group -> group.refused(closedFailure()));
-                    List.copyOf(connections.values())
+                    allConnections()
                             .forEach(connection -> connection.close("the client is closed"));
                     lookups.shutdownNow();
                     callbacks.close();

@@ -39,6 +39,11 @@ final class Connection extends FrameHandler {
 
     private static final int MAX_UNSENT_BYTES = 1 << 20;
 
+    /** Less recent traffic than this cannot delay a request noticeably. */
+    private static final long BULK_BYTES = 256 << 10;
+
+    private static final long TRAFFIC_HALF_LIFE_MILLIS = 5000;
+
     private final Address address;
     private final ClientSettings settings;
     private final NetworkLoop loop;
@@ -54,6 +59,8 @@ final class Connection extends FrameHandler {
     private long sincePingMillis;
     private long unusedMillis;
     private long unsentBytes;
+    private long recentBytes;
+    private long sinceHalvingMillis;
 
     Connection(
             Address address,
@@ -82,6 +89,16 @@ final class Connection extends FrameHandler {
 
     boolean isWritable() {
         return !closed && unsentBytes < ClientRuntime.MAX_PENDING_BYTES / 4;
+    }
+
+    /** Returns whether much data may be queued in either direction, perhaps in the kernel. */
+    boolean carriesBulkData() {
+        return recentBytes + unsentBytes > BULK_BYTES;
+    }
+
+    /** Postpones the closing of an unused connection. */
+    void keepOpen() {
+        unusedMillis = 0;
     }
 
     int maxRequestBytes() {
@@ -169,6 +186,7 @@ final class Connection extends FrameHandler {
     @Override
     protected void unsentChanged(int deltaBytes) {
         unsentBytes += deltaBytes;
+        recentBytes += Math.max(0, -deltaBytes);
     }
 
     @Override
@@ -179,6 +197,7 @@ final class Connection extends FrameHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object bytes) throws Exception {
         silentMillis = 0;
+        recentBytes += ((ByteBuf) bytes).readableBytes();
         super.channelRead(context, bytes);
     }
 
@@ -251,6 +270,11 @@ final class Connection extends FrameHandler {
     void tick(long elapsedMillis) {
         silentMillis += elapsedMillis;
         sincePingMillis += elapsedMillis;
+        sinceHalvingMillis += elapsedMillis;
+        if (sinceHalvingMillis >= TRAFFIC_HALF_LIFE_MILLIS) {
+            sinceHalvingMillis = 0;
+            recentBytes /= 2;
+        }
         unusedMillis = pending.isEmpty() ? unusedMillis + elapsedMillis : 0;
         if (silentMillis >= SILENCE_MILLIS) {
             close(

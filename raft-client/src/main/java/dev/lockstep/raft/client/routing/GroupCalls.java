@@ -44,6 +44,13 @@ final class GroupCalls implements Router.Listener {
     /** The calls, other than proposals, that are ready to be sent. */
     private final Set<Call> waiting = new LinkedHashSet<>();
 
+    /** The unfinished urgent calls, oldest first. No window or order applies to them. */
+    private final Set<Call> urgent = new LinkedHashSet<>();
+
+    private final Set<Call> waitingUrgent = new LinkedHashSet<>();
+    private final UrgentRoute urgentRoute;
+    private long lastUrgentEpoch;
+
     private long lastOrder;
     private int inFlight;
     private long inFlightBytes;
@@ -55,6 +62,7 @@ final class GroupCalls implements Router.Listener {
         this.group = group;
         this.client = client;
         history = client.history(group);
+        urgentRoute = new UrgentRoute(client);
         router = new Router(group, client, this);
         outage = new OutageWarning(group, router::diagnosis);
     }
@@ -76,7 +84,10 @@ final class GroupCalls implements Router.Listener {
         }
         call.order = ++lastOrder;
         (call.awaitsEvents() ? awaitingEvents : timed).add(call);
-        if (call.isProposal()) {
+        if (call.isUrgent()) {
+            urgent.add(call);
+            waitingUrgent.add(call);
+        } else if (call.isProposal()) {
             proposals.add(call);
         } else {
             waiting.add(call);
@@ -89,6 +100,11 @@ final class GroupCalls implements Router.Listener {
 
     private void sendWaiting() {
         Connection target = router.target();
+        while (target != null && !waitingUrgent.isEmpty()) {
+            Call call = waitingUrgent.iterator().next();
+            waitingUrgent.remove(call);
+            sendChecked(call, urgentRoute.connectionTo(target));
+        }
         while (target != null
                 && target.isWritable()
                 && inFlight < WINDOW_REQUESTS
@@ -123,6 +139,8 @@ final class GroupCalls implements Router.Listener {
                                     + " bytes (maxRequestBytes)"));
         } else if (call.isTooLateToRetry(client.settings().timeout(), System::nanoTime)) {
             fail(call, Objects.requireNonNull(call.lastFailure));
+        } else if (call.request instanceof Request.Propose command && command.isUrgent()) {
+            send(call, Request.Propose.urgent(group, --lastUrgentEpoch, command.command()), target);
         } else if (!call.isProposal()) {
             send(call, call.request, target);
         } else if (proposals.isOvertaken(call)) {
@@ -166,7 +184,7 @@ final class GroupCalls implements Router.Listener {
                             if (response instanceof Response.Failure failure) {
                                 attemptFailed(call, failure, connection);
                             } else {
-                                if (call.isProposal()) {
+                                if (call.isOrdered()) {
                                     proposals.succeeded(call);
                                 }
                                 history.received(call, response);
@@ -182,7 +200,7 @@ final class GroupCalls implements Router.Listener {
             inFlight--;
             inFlightBytes -= call.request.dataBytes();
         }
-        if (call.isProposal()) {
+        if (call.isOrdered()) {
             proposals.attemptEnded();
         }
     }
@@ -214,7 +232,7 @@ final class GroupCalls implements Router.Listener {
         }
         if (!retry) {
             fail(call, cause);
-        } else if (call.isProposal()) {
+        } else if (call.isOrdered()) {
             proposals.retry(call);
             client.ticker().speedUp();
         } else {
@@ -223,7 +241,7 @@ final class GroupCalls implements Router.Listener {
                             call.backoffNanos(),
                             () -> {
                                 if (!call.done) {
-                                    waiting.add(call);
+                                    (call.isUrgent() ? waitingUrgent : waiting).add(call);
                                     sendWaiting();
                                 }
                             });
@@ -253,7 +271,7 @@ final class GroupCalls implements Router.Listener {
 
     private void mayHaveRun(Call call) {
         call.mayHaveRun = true;
-        if (call.isProposal()) {
+        if (call.isOrdered()) {
             proposals.mayHaveRun(call);
         }
     }
@@ -273,6 +291,10 @@ final class GroupCalls implements Router.Listener {
     private void finish(Call call, Response response) {
         call.done = true;
         (call.awaitsEvents() ? awaitingEvents : timed).remove(call);
+        if (call.isUrgent()) {
+            urgent.remove(call);
+            waitingUrgent.remove(call);
+        }
         call.completion.accept(response);
     }
 
@@ -326,10 +348,16 @@ final class GroupCalls implements Router.Listener {
                 elapsedMillis,
                 router.target() != null,
                 !timed.isEmpty() || !awaitingEvents.isEmpty());
+        urgentRoute.tick(elapsedMillis, router.target(), hasLateUrgentCall());
         abandonStranded(elapsedMillis);
         recallDiverted(elapsedMillis);
         expireIfGroupIsMissing(elapsedMillis);
         sendWaiting();
+    }
+
+    private boolean hasLateUrgentCall() {
+        return !urgent.isEmpty()
+                && System.nanoTime() - urgent.iterator().next().startNanos > UrgentRoute.LATE_NANOS;
     }
 
     /** Calls for events wait out any outage, but not a misspelled or removed group. */
@@ -386,7 +414,11 @@ final class GroupCalls implements Router.Listener {
                                     + group
                                     + " while the command was in flight; it may have taken effect");
             timed.stream()
-                    .filter(call -> call.isPlainProposal() && call.connection != null)
+                    .filter(
+                            call ->
+                                    call.isPlainProposal()
+                                            && call.isOrdered()
+                                            && call.connection != null)
                     .toList()
                     .forEach(call -> fail(call, cause));
         }

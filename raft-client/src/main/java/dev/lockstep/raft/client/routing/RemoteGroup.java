@@ -42,6 +42,16 @@ record RemoteGroup(
     }
 
     @Override
+    public CompletableFuture<Payload> proposeUrgent(Payload command) {
+        return client.call(
+                Request.Propose.urgent(id.name(), 0, Objects.requireNonNull(command, "command")),
+                pin,
+                RemoteGroup::answer,
+                response -> {},
+                true);
+    }
+
+    @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
         return call(proposal(command), RemoteGroup::stamped);
     }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.client.wire;
 
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
@@ -14,6 +15,11 @@ public sealed interface Request extends Body {
     /** A request that names a group and gets exactly one response. */
     sealed interface ToGroup extends Request {
         String group();
+
+        /** Returns whether this is an {@linkplain Propose#urgent urgent} command. */
+        default boolean isUrgent() {
+            return false;
+        }
     }
 
     /**
@@ -145,6 +151,20 @@ public sealed interface Request extends Body {
 
         public Propose(String group, long epoch, Payload command) {
             this(group, epoch, command, 0, 0, 0);
+        }
+
+        /**
+         * Returns a command that has no order and passes the queues. Each attempt needs its own
+         * negative epoch, or a host of an earlier version would reject all after the first that it
+         * rejects.
+         */
+        public static Propose urgent(String group, long epoch, Payload command) {
+            return new Propose(group, epoch, command, ForwardProposal.URGENT_STREAM, 0, 0);
+        }
+
+        @Override
+        public boolean isUrgent() {
+            return stream == ForwardProposal.URGENT_STREAM;
         }
 
         @Override

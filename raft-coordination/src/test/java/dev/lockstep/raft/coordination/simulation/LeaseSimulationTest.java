@@ -169,6 +169,22 @@ class LeaseSimulationTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
+    void leaderThatResumesFromALongPauseExpiresNoLiveLease(long seed) {
+        try (var simulation = new CoordinationSimulation(seed)) {
+            Permit permit = acquire(simulation.client(DEFAULT_TTL));
+            var waiter = Primitive.LOCK.acquire(simulation.client(DEFAULT_TTL), 1);
+            simulation.pass(simulation.upTo(DEFAULT_TTL));
+            SimulatedFault.PAUSE_LEADER.inject(simulation);
+            simulation.pass(DEFAULT_TTL.multipliedBy(3));
+            simulation.heal();
+            simulation.pass(DEFAULT_TTL);
+            assertThat(permit.isHeld()).isTrue();
+            assertThat(waiter).isNotDone();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
     void fullRestartRenewsALeaseOnceBeforeItExpires(long seed) {
         try (var simulation = new CoordinationSimulation(seed, 0)) {
             SimulatedClient holder = simulation.client(DEFAULT_TTL);

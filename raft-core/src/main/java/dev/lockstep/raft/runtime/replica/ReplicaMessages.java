@@ -61,8 +61,11 @@ final class ReplicaMessages {
 
     private void receive(ReplicaId from, Message message) {
         replica.quiescence().applyPendingSuspicion();
-        if (message instanceof ForwardProposal) {
+        if (message instanceof ForwardProposal forward) {
             replica.handle.lifecycle().proposalForwarded();
+            if (forward.isUrgent()) {
+                replica.replies.markUrgent(from, forward.id());
+            }
         }
         if (message instanceof RequestChange request) {
             replica.admin.changeFor(

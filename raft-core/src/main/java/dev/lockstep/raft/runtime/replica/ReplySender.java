@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply.Outcome;
 import dev.lockstep.raft.model.NodeId;
@@ -15,9 +16,12 @@ import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends replies to requests that other replicas forwarded. A command without a session is never
@@ -35,6 +39,9 @@ final class ReplySender {
     /** The transport's queue empties within milliseconds on a healthy link. */
     private static final Duration LARGE_RESULT_PAUSE = Duration.ofMillis(2);
 
+    /** Bounds the memory for urgent requests that get no reply. */
+    private static final int MAX_URGENT = 4096;
+
     private final CoreLoop host;
     private final HostResults results;
     private final GroupTurn turn;
@@ -42,8 +49,11 @@ final class ReplySender {
     private final LongSupplier term;
     private final BiPredicate<ReplicaId, Message> network;
 
-    /** Replies that the transport rejected, oldest first. No queue is empty. */
+    /** Replies that the transport rejected, urgent and then oldest first. No queue is empty. */
     private final Map<ReplicaId, ArrayDeque<Unsent>> unsent = new HashMap<>();
+
+    /** The urgent requests that await a reply, oldest first. Null until there has been one. */
+    private @Nullable Set<Ticket> urgent;
 
     private boolean closed;
 
@@ -82,6 +92,16 @@ final class ReplySender {
         return new ReplyCompletion(id, account, reply -> post(requester, reply));
     }
 
+    /** Lets the reply to a request pass the queued ones. */
+    void markUrgent(ReplicaId requester, long id) {
+        if (urgent == null) {
+            urgent = new LinkedHashSet<>();
+        }
+        if (urgent.add(new Ticket(requester, id)) && urgent.size() > MAX_URGENT) {
+            urgent.remove(urgent.iterator().next());
+        }
+    }
+
     private void post(ReplicaId to, Reply reply) {
         int bytes = reply.result().size();
         if (bytes <= ResultAccount.SMALL_BYTES) {
@@ -101,14 +121,21 @@ final class ReplySender {
     }
 
     private void send(ReplicaId to, Reply reply) {
-        boolean waits = unsent.containsKey(to) || !trySend(to, reply);
+        boolean isUrgent =
+                urgent != null && !urgent.isEmpty() && urgent.remove(new Ticket(to, reply.id()));
+        boolean waits = (!isUrgent && unsent.containsKey(to)) || !trySend(to, reply);
         if (waits && !closed && mayKeep(to, reply)) {
             Unsent kept =
                     new Unsent(
                             limitSize(reply),
                             host.clock().nanoTime() + options.proposalTimeout().toNanos());
             boolean isFirst = unsent.isEmpty();
-            unsent.computeIfAbsent(to, other -> new ArrayDeque<>()).addLast(kept);
+            ArrayDeque<Unsent> queue = unsent.computeIfAbsent(to, other -> new ArrayDeque<>());
+            if (isUrgent) {
+                queue.addFirst(kept);
+            } else {
+                queue.addLast(kept);
+            }
             results.of(to.node()).charge(kept.bytes());
             if (isFirst) {
                 scheduleResend(); // must follow the insert: the delay depends on the recipients
