@@ -26,6 +26,7 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
     private static final long POLL_MILLIS = 250;
     private static final long STATUS_SECONDS = 10;
 
+    private final Load clients;
     private final RunReport report;
     private final Consumer<String> progress;
     private final long originNanos;
@@ -42,6 +43,7 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
             RunReport report,
             Consumer<String> progress,
             long originNanos) {
+        this.clients = clients;
         this.report = report;
         this.progress = progress;
         this.originNanos = originNanos;
@@ -57,16 +59,19 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
         }
         tasks.add(
                 threads.scheduleWithFixedDelay(
-                        () -> printStatus(clients),
-                        STATUS_SECONDS,
-                        STATUS_SECONDS,
-                        TimeUnit.SECONDS));
+                        this::printStatus, STATUS_SECONDS, STATUS_SECONDS, TimeUnit.SECONDS));
     }
 
     @Override
     public synchronized void started(String nemesis) {
         faultStartNanos = elapsedNanos();
+        clients.setFaulty(true);
         print(nemesis + " begins");
+    }
+
+    @Override
+    public void recovered() {
+        clients.setFaulty(false);
     }
 
     @Override
@@ -101,7 +106,7 @@ final class RunMonitor implements Schedule.Listener, AutoCloseable {
         }
     }
 
-    private synchronized void printStatus(Load clients) {
+    private synchronized void printStatus() {
         if (!threads.isShutdown()) {
             print(
                     String.format(

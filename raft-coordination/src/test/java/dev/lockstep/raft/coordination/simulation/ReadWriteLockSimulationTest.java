@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
+@SuppressWarnings("LockNotBeforeTry") // the order of locking and unlocking is under test
 class ReadWriteLockSimulationTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final Duration LONGEST_WAIT = LEASE_TTL.multipliedBy(3);
@@ -73,7 +74,10 @@ class ReadWriteLockSimulationTest {
             simulation.run(Duration.ofSeconds(60));
             assertThat(model.tokens).hasSizeGreaterThan(1);
             for (SimulatedClient client : simulation.clients) {
-                client.call(() -> client.join(lockOf(client).writeLock().acquireAsync()).releaseAsync());
+                client.call(
+                        () ->
+                                client.join(lockOf(client).writeLock().acquireAsync())
+                                        .releaseAsync());
             }
             for (SimulatedClient client : simulation.clients) {
                 client.call(() -> client.join(client.coordination().closeAsync()));
@@ -131,7 +135,9 @@ class ReadWriteLockSimulationTest {
                 simulation.pass(LEASE_TTL);
                 List<CompletableFuture<Permit>> granted = requests.subList(0, holders);
                 assertThat(requests).filteredOn(CompletableFuture::isDone).isEqualTo(granted);
-                granted.forEach(request -> request.thenCompose(Permit::releaseAsync));
+                for (CompletableFuture<Permit> request : granted) {
+var unused = request.join().releaseAsync();
+}
                 granted.clear();
             }
         }

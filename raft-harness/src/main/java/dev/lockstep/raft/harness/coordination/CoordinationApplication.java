@@ -40,13 +40,16 @@ public final class CoordinationApplication implements Application, Closeable {
     }
 
     static RaftClient connect(ScenarioClient client) {
+        return clientBuilder(client).build();
+    }
+
+    static RaftClient.Builder clientBuilder(ScenarioClient client) {
         return RaftClient.builder()
                 .cluster(CoordinationServer.CLUSTER)
                 .seeds(
                         client.nodes().stream()
                                 .map(node -> node.getHostString() + ":" + node.getPort())
-                                .toArray(String[]::new))
-                .build();
+                                .toArray(String[]::new));
     }
 
     @Override

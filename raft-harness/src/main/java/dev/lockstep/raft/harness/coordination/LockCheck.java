@@ -4,99 +4,78 @@ import dev.lockstep.raft.harness.history.Call;
 import dev.lockstep.raft.harness.history.Request;
 import dev.lockstep.raft.harness.workload.CheckResult;
 import java.util.List;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
-/** Checks the history of one lock and of the resource that its tokens protect. */
+/** Checks the history of the two locks, of the resource that tokens protect, and of the leases. */
 final class LockCheck {
     private final ScenarioVerdict verdict;
-    private final NavigableMap<Long, Call> grants = new TreeMap<>();
-
-    /** For each token, the earliest response that carried it or a higher one. */
-    private final NavigableMap<Long, Call> earliestGrant = new TreeMap<>();
-
-    private long fencedWrites;
 
     private LockCheck(List<Call> calls) {
         verdict = new ScenarioVerdict(LockScenario.NAME, calls);
     }
 
     static CheckResult check(List<Call> calls) {
-        LockCheck check = new LockCheck(calls);
-        check.checkTokens(successful(calls, "acquire"));
-        successful(calls, Request.READ).forEach(check::checkExclusion);
-        check.checkWrites(successful(calls, "write"));
-        return check.fencedWrites == 0
-                ? check.verdict.orUndecided(
-                        "no paused holder's write was fenced off; use a longer run")
-                : check.verdict.orPassed(
-                        check.grants.size()
+        return new LockCheck(calls).result();
+    }
+
+    private CheckResult result() {
+        Grants grants = new Grants(verdict.successful("acquire"), verdict);
+        checkExclusion(Request.READ, grants, grants, "two clients held the lock at once");
+        long fencedWrites = checkWrites(grants);
+        String readWriteSummary = checkReadWriteLock();
+        String leaseSummary = LeaseCheck.check(verdict);
+        return fencedWrites == 0
+                ? verdict.orUndecided("no paused holder's write was fenced off; use a longer run")
+                : verdict.orPassed(
+                        grants.size()
                                 + " exclusive grants with rising tokens, "
-                                + check.fencedWrites
-                                + " stale writes fenced off");
+                                + fencedWrites
+                                + " stale writes fenced off; "
+                                + readWriteSummary
+                                + "; "
+                                + leaseSummary);
     }
 
-    private static List<Call> successful(List<Call> calls, String function) {
-        return calls.stream()
-                .filter(
-                        call ->
-                                call.response().isOk()
-                                        && call.request().function().equals(function))
-                .toList();
+    /** A downgraded lock is a read lock with a writer's token. */
+    private String checkReadWriteLock() {
+        Grants all = new Grants(verdict.successful("acquire-read", "acquire-write"), verdict);
+        Grants writers = new Grants(verdict.successful("acquire-write"), verdict);
+        checkExclusion("holds-write", writers, all, "a writer overlapped a later holder");
+        checkExclusion("holds-read", all, writers, "a reader overlapped a later writer");
+        long shared =
+                verdict.successful("holds-read").stream()
+                        .filter(belief -> all.overlapping(all.tokenOf(belief), belief).isPresent())
+                        .count();
+        return writers.size()
+                + " write locks and "
+                + (all.size() - writers.size())
+                + " read locks, "
+                + shared
+                + " seen shared";
     }
 
-    private void checkTokens(List<Call> acquires) {
-        for (Call acquire : acquires) {
-            Call other =
-                    grants.put(
-                            ScenarioVerdict.number(acquire.response().value(), acquire), acquire);
-            if (other != null) {
-                verdict.violated("a token was granted twice", acquire, other);
-            }
-        }
-        Call earliest = null;
-        for (Map.Entry<Long, Call> entry : grants.descendingMap().entrySet()) {
-            Call acquire = entry.getValue();
-            if (earliest == null || acquire.endNanos() < earliest.endNanos()) {
-                earliest = acquire;
-            } else if (earliest.endNanos() < acquire.startNanos()) {
-                verdict.violated("a later acquire received a lower token", acquire, earliest);
-            }
-            earliestGrant.put(entry.getKey(), earliest);
-        }
-    }
-
-    private void checkExclusion(Call read) {
-        Map.Entry<Long, Call> successor = earliestGrant.higherEntry(token(read));
-        if (read.response().value().equals("held")
-                && successor != null
-                && successor.getValue().endNanos() < read.startNanos()) {
-            verdict.violated("two clients held the lock at once", read, successor.getValue());
+    private void checkExclusion(String function, Grants own, Grants conflicting, String problem) {
+        for (Call belief : verdict.successful(function)) {
+            conflicting
+                    .overlapping(own.tokenOf(belief), belief)
+                    .ifPresent(successor -> verdict.violated(problem, belief, successor));
         }
     }
 
-    /** The writes are in the order in which the resource received them. */
-    private void checkWrites(List<Call> writes) {
+    /** Counts the stale writes. The history has the order in which the resource received them. */
+    private long checkWrites(Grants grants) {
         long highest = Long.MIN_VALUE;
-        for (Call write : writes) {
-            long token = token(write);
+        long staleWrites = 0;
+        for (Call write : verdict.successful("write")) {
+            long token = grants.tokenOf(write);
             boolean stale = token < highest;
             if (stale != write.response().value().equals("fenced")) {
                 verdict.violated(
                         stale ? "a stale write was accepted" : "a current write was rejected",
                         write);
             }
-            fencedWrites += stale ? 1 : 0;
+            staleWrites += stale ? 1 : 0;
             highest = Math.max(highest, token);
         }
-    }
-
-    private long token(Call call) {
-        long token = ScenarioVerdict.number(ScenarioVerdict.argument(call), call);
-        if (!grants.containsKey(token)) {
-            verdict.violated("a token was used that was never granted", call);
-        }
-        return token;
+        return staleWrites;
     }
 }

@@ -11,24 +11,27 @@ import dev.lockstep.raft.harness.workload.CheckResult;
 import dev.lockstep.raft.harness.workload.Scenario;
 import dev.lockstep.raft.harness.workload.ScenarioClient;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Clients contend for one lock and write to a resource that rejects stale tokens. One of them
- * regularly pauses between checking that it holds the lock and writing.
+ * regularly pauses between checking that it holds the lock and writing. Further clients use a
+ * read-write lock, and one overloads itself. All of them report lost leases.
  */
 final class LockScenario implements Scenario {
     static final String NAME = "lock";
+    static final Duration LEASE_TTL = Duration.ofSeconds(2);
+    static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(3);
+    static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final Duration LEASE_TTL = Duration.ofSeconds(2);
-    private static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(3);
     private static final Duration PAUSE_INTERVAL = Duration.ofSeconds(5);
-    private static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration FINAL_PAUSE_TIMEOUT = Duration.ofSeconds(10);
     private static final long POLL_MILLIS = 50;
     private static final int CLIENTS = 4;
+    private static final int READ_WRITE_CLIENTS = 3;
 
     @Override
     public String name() {
@@ -38,9 +41,18 @@ final class LockScenario implements Scenario {
     @Override
     public List<Script> clients() {
         Resource resource = new Resource();
-        return IntStream.range(0, CLIENTS)
-                .<Script>mapToObj(number -> client -> contend(client, resource, number == 0))
-                .toList();
+        List<Script> scripts = new ArrayList<>();
+        scripts.add(client -> contend(client, resource, true));
+        scripts.addAll(
+                Collections.nCopies(CLIENTS - 1, client -> contend(client, resource, false)));
+        scripts.addAll(Collections.nCopies(READ_WRITE_CLIENTS, ReadWriteClient::run));
+        scripts.add(OverloadedClient::run);
+        return scripts;
+    }
+
+    @Override
+    public boolean recordsFaults() {
+        return true;
     }
 
     @Override
@@ -55,8 +67,10 @@ final class LockScenario implements Scenario {
                 Coordination coordination =
                         process.connect(remote.group(CoordinationServer.GROUP), LEASE_TTL)) {
             FencedLock lock = coordination.lock(NAME);
+            LeaseProbe lease = new LeaseProbe(client, coordination);
             long nextPauseNanos = 0;
             while (client.awaitTurn()) {
+                lease.checkOrReplace(ACQUIRE_TIMEOUT);
                 try (Permit permit = acquire(client, lock, ACQUIRE_TIMEOUT)) {
                     if (permit == null || !isHeld(client, permit)) {
                         continue;
@@ -77,6 +91,7 @@ final class LockScenario implements Scenario {
                 }
                 resource.write(client, permit.token());
             }
+            lease.check();
         }
     }
 
@@ -104,6 +119,7 @@ final class LockScenario implements Scenario {
     private static void pauseUntilReplaced(
             ScenarioClient client, PausableClient process, Resource resource, long token)
             throws InterruptedException {
+        long start = client.now();
         process.pause();
         try {
             while (client.awaitTurn()) {
@@ -121,6 +137,7 @@ final class LockScenario implements Scenario {
             }
         } finally {
             process.resume();
+            client.record(Request.of(NAME, NAME, LeaseCheck.PAUSE), Response.ok(""), start);
         }
     }
 

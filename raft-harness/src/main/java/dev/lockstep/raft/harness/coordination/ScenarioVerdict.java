@@ -38,6 +38,17 @@ final class ScenarioVerdict {
         return violation != null ? violation : result(Verdict.Kind.UNDECIDED, reason, List.of());
     }
 
+    /** Returns the successful calls of some functions, in the order of the history. */
+    List<Call> successful(String... functions) {
+        List<String> wanted = List.of(functions);
+        return calls.stream()
+                .filter(
+                        call ->
+                                call.response().isOk()
+                                        && wanted.contains(call.request().function()))
+                .toList();
+    }
+
     static String argument(Call call) {
         if (call.request().arguments().size() != 1) {
             throw new IllegalArgumentException("expected one argument in " + call);

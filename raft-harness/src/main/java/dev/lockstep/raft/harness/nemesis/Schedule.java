@@ -28,6 +28,9 @@ public final class Schedule {
 
         /** Called when the fault has been healed, or when injecting or healing it has failed. */
         void ended(String nemesis, String description);
+
+        /** Called when every node serves again after the fault. */
+        default void recovered() {}
     }
 
     private final List<Nemesis> nemeses;
@@ -97,6 +100,7 @@ public final class Schedule {
                 listener.ended(nemesis.name(), episode.description());
             }
             recovery.awaitAllReady();
+            listener.recovered();
             ticker.sleep(QUIET);
         } while (ticker.nanoTime() - start < duration.toNanos());
     }

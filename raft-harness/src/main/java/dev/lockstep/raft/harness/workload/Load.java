@@ -13,6 +13,9 @@ public interface Load extends Closeable {
     /** Returns the number of writes that have succeeded. */
     long acknowledgedWrites();
 
+    /** Notes that a fault is about to begin, or that every node serves again. */
+    default void setFaulty(boolean faulty) {}
+
     /**
      * Stops the load and makes the final observations. Heal all faults first.
      *

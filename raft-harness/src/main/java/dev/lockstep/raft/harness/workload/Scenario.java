@@ -9,11 +9,23 @@ import java.util.List;
  * not fit: for clients that keep state, such as a lease or a watch, and that choose their node.
  */
 public interface Scenario {
+    /** The function of the calls that {@link #recordsFaults} adds. */
+    String FAULT = "fault";
+
     /** Returns the name that identifies the scenario in histories. */
     String name();
 
     /** Returns the clients for one run. Each gets a thread. */
     List<Script> clients();
+
+    /**
+     * Returns whether the check needs to know when there were faults. If so, it also receives a
+     * {@value #FAULT} call with the result {@code true} before each fault, and one with {@code
+     * false} once every node serves again.
+     */
+    default boolean recordsFaults() {
+        return false;
+    }
 
     /**
      * Checks the scenario's calls. Each client's calls are in the order in which it recorded them.

@@ -52,6 +52,11 @@ public final class ScenarioClient {
                 .await(random.nextLong(2 * run.intervalNanos() + 1), TimeUnit.NANOSECONDS);
     }
 
+    /** Returns whether the client must stop, without waiting. */
+    public boolean mustStop() {
+        return run.stop().getCount() == 0;
+    }
+
     /** Records a call that ends now. Any thread may call this method. */
     public void record(Request request, Response response, long startNanos) {
         try {

@@ -1,6 +1,8 @@
 package dev.lockstep.raft.harness.workload;
 
 import dev.lockstep.raft.harness.history.HistoryWriter;
+import dev.lockstep.raft.harness.history.Request;
+import dev.lockstep.raft.harness.history.Response;
 import dev.lockstep.raft.testkit.check.Operation.Outcome;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -18,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 /** Runs the clients of scenarios and records the history. One thread controls an instance. */
 public final class ScenarioLoad implements Load {
     private final HistoryWriter history;
+    private final List<Scenario> scenarios;
+    private final ScenarioClient faultRecorder;
     private final ExecutorService threads = Executors.newCachedThreadPool(Clients::daemon);
     private final List<Future<?>> tasks = new ArrayList<>();
     private final CountDownLatch stop = new CountDownLatch(1);
@@ -45,6 +49,20 @@ public final class ScenarioLoad implements Load {
                                 script.run(client);
                                 return null;
                             }));
+        }
+        this.scenarios = List.copyOf(scenarios);
+        faultRecorder = new ScenarioClient(tasks.size(), random, shared);
+    }
+
+    @Override
+    public void setFaulty(boolean faulty) {
+        for (Scenario scenario : scenarios) {
+            if (scenario.recordsFaults()) {
+                faultRecorder.record(
+                        Request.of(scenario.name(), "cluster", Scenario.FAULT),
+                        Response.ok(Boolean.toString(faulty)),
+                        faultRecorder.now());
+            }
         }
     }
 

@@ -20,10 +20,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Checks saved histories of sequential calls, each written as "client function argument result".
+ * The step "wait N" lets N milliseconds pass.
  */
 class ScenarioChecksTest {
     private static final String WATCHED =
             "1 watch - 0; 2 watch - 0; 0 put a 1; 0 put b 2; 1 read a 1; 1 read b 2; ";
+
+    private static final String FENCED =
+            "1 acquire - 1; 2 acquire - 2; 2 write 2 accepted; 1 write 1 fenced; ";
 
     @TempDir Path directory;
 
@@ -43,6 +47,49 @@ class ScenarioChecksTest {
         CheckResult result = check("lock", "1 acquire - 5; 1 read 5 held; " + calls);
         assertThat(result.explanation()).contains(explanation);
         assertThat(result.kind()).isEqualTo(kind);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1 acquire-read - 5; 2 acquire-read - 6; 1 holds-read 5 held, LINEARIZABLE, 1 seen shared",
+        "1 acquire-write - 5; 2 acquire-read - 6; 1 holds-read 5 held, LINEARIZABLE, 1 write locks",
+        "1 acquire-write - 5; 2 acquire-write - 6; 1 holds-write 5 lost, LINEARIZABLE, 2 write",
+        "1 acquire-write - 5; 2 acquire - 6; 1 holds-write 5 held, LINEARIZABLE, 1 write",
+        "1 acquire-write - 5; 2 acquire-read - 6; 1 holds-write 5 held, VIOLATED, a writer overl",
+        "1 acquire-write - 5; 2 acquire-write - 6; 1 holds-write 5 held, VIOLATED, a writer overl",
+        "1 acquire-read - 5; 2 acquire-write - 6; 1 holds-read 5 held, VIOLATED, a reader overl",
+        "1 acquire-write - 5; 2 acquire-write - 6; 1 holds-read 5 held, VIOLATED, a reader overl",
+        "1 acquire-read - 5; 1 holds-write 5 held, VIOLATED, never granted",
+        "1 acquire-read - 5; 2 acquire-read - 5, VIOLATED, granted twice",
+        "1 acquire-read - 5; 2 acquire-write - 4, VIOLATED, lower token"
+    })
+    void judgesReadWriteLockHistories(String calls, Verdict.Kind kind, String explanation)
+            throws IOException {
+        CheckResult result = check("lock", FENCED + calls);
+        assertThat(result.explanation()).contains(explanation);
+        assertThat(result.kind()).isEqualTo(kind);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "1 lose-lease - -, VIOLATED",
+        "1 overload - 1000; 1 lose-lease - -, VIOLATED",
+        "1 lose-lease - -; 9 fault - true; 9 fault - false, VIOLATED",
+        "9 fault - true; wait 9000; 1 lose-lease - -; 9 fault - false, LINEARIZABLE",
+        "9 fault - true; wait 9000; 1 lose-lease - -, LINEARIZABLE",
+        "9 fault - true; 9 fault - false; wait 1999; 1 lose-lease - -, LINEARIZABLE",
+        "9 fault - true; 9 fault - false; wait 2001; 1 lose-lease - -; 9 fault - true, VIOLATED",
+        "1 pause - -; wait 1999; 1 lose-lease - -, LINEARIZABLE",
+        "1 pause - -; wait 2001; 1 lose-lease - -, VIOLATED",
+        "1 lose-lease - -; 1 pause - -, VIOLATED",
+        "2 pause - -; 1 lose-lease - -, VIOLATED"
+    })
+    void lostLeaseNeedsAFaultOrAPauseOfItsClient(String calls, Verdict.Kind kind)
+            throws IOException {
+        CheckResult result = check("lock", FENCED + calls);
+        assertThat(result.kind()).isEqualTo(kind);
+        assertThat(result.explanation())
+                .contains(kind == Verdict.Kind.VIOLATED ? "lease was lost" : "1 leases lost");
     }
 
     @ParameterizedTest
@@ -79,6 +126,10 @@ class ScenarioChecksTest {
             long now = 0;
             for (String call : calls.split("; ", -1)) {
                 String[] words = call.split(" ", -1);
+                if (words[0].equals("wait")) {
+                    now += Long.parseLong(words[1]) * 1_000_000;
+                    continue;
+                }
                 Response response =
                         switch (words[3]) {
                             case "fail" -> Response.failed("");
