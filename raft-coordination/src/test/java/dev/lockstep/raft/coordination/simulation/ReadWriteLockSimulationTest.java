@@ -136,8 +136,8 @@ class ReadWriteLockSimulationTest {
                 List<CompletableFuture<Permit>> granted = requests.subList(0, holders);
                 assertThat(requests).filteredOn(CompletableFuture::isDone).isEqualTo(granted);
                 for (CompletableFuture<Permit> request : granted) {
-var unused = request.join().releaseAsync();
-}
+                    var unused = request.join().releaseAsync();
+                }
                 granted.clear();
             }
         }
