@@ -5,6 +5,9 @@ import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
 import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.EventPage;
+import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.GroupClient;
 import java.util.List;
 import java.util.NavigableMap;
@@ -58,8 +61,7 @@ public final class MapScan {
             return CompletableFuture.completedFuture(
                     new Listing(List.copyOf(entries.values()), last.listing().revision(), false));
         }
-        // The whole map has an event at mapRevision. A request for the prefix alone could park.
-        return view.nextEvents(MapFormat.topic(map, ""), afterRevision)
+        return changesAfter(afterRevision)
                 .thenCompose(
                         events -> {
                             for (EventBatch batch : events.batches()) {
@@ -69,6 +71,21 @@ public final class MapScan {
                             }
                             return replay(events.throughIndex(), last);
                         });
+    }
+
+    /**
+     * Asks for the whole map, which has an event at its revision. A request for the prefix alone
+     * may wait a second for an empty page, but a client may have no right to more.
+     */
+    private CompletableFuture<EventPage> changesAfter(long revision) {
+        return view.nextEvents(MapFormat.topic(map, ""), revision)
+                .exceptionallyCompose(
+                        failure ->
+                                Connection.unwrap(failure) instanceof NotDone notDone
+                                                && !(notDone instanceof EventsCompacted)
+                                                && notDone.reason() == NotDone.Reason.REFUSED
+                                        ? view.nextEvents(MapFormat.topic(map, prefix), revision)
+                                        : CompletableFuture.failedFuture(failure));
     }
 
     private void apply(MapChange change) {

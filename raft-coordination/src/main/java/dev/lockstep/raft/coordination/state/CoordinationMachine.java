@@ -51,6 +51,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
         structures.put(CounterTable.ID, new CounterTable());
         structures.put(BucketTable.ID, buckets);
         structures.put(InspectionFormat.ID, new Inspection(leases, permits));
+        structures.put(LeaseOwners.ID, new LeaseOwners(in -> structure(in).decode(in)));
     }
 
     public LeaseTable leases() {
@@ -83,7 +84,8 @@ public final class CoordinationMachine implements PublishingStateMachine {
 
     /** Commands that keep leases alive or free them must not wait for memory. */
     @Override
-    public boolean isEssential(Payload command) {
+    public boolean isEssential(Payload proposal) {
+        Payload command = LeaseOwners.unwrap(proposal);
         if (command.size() < 2) {
             return false;
         }
@@ -119,7 +121,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
     }
 
     private QuotaPool poolOf(Payload command) {
-        Structure structure = structures.get((int) command.byteAt(0));
+        Structure structure = structures.get((int) LeaseOwners.unwrap(command).byteAt(0));
         return structure == null ? QuotaPool.DATA : structure.pool();
     }
 

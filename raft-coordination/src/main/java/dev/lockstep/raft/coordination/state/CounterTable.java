@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /** Holds the atomic longs that are not zero. Every command responds with the previous value. */
 public final class CounterTable implements Structure {
     static final int ID = 4;
-    private static final int ADD = 1;
-    private static final int SET = 2;
-    private static final int COMPARE_AND_SET = 3;
-    private static final int GET = 4;
+    static final int ADD = 1;
+    static final int SET = 2;
+    static final int COMPARE_AND_SET = 3;
+    static final int GET = 4;
 
     /** A map entry and a boxed value. */
     private static final int COUNTER_BYTES = 64;

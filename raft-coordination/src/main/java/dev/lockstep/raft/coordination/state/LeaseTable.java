@@ -28,8 +28,8 @@ public final class LeaseTable implements Structure {
     public static final int BATCH_SIZE = 125;
 
     static final int GRANT = 1;
-    private static final int RENEW = 2;
-    private static final int REVOKE = 3;
+    static final int RENEW = 2;
+    static final int REVOKE = 3;
     private static final int EXPIRE = 4;
 
     /** A row, its map entry and the leader's countdown. */
@@ -142,7 +142,7 @@ public final class LeaseTable implements Structure {
             List<Long> missing = new ArrayList<>();
             for (long id : ids) {
                 Row row = leases.get(id);
-                if (row == null || isRevoked(id)) {
+                if (row == null || isRevoked(id) || !context.leaseExists(id)) {
                     missing.add(id);
                 } else {
                     leases.put(id, new Row(id, row.ttlMillis(), row.renewals() + 1));

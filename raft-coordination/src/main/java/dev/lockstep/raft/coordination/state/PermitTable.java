@@ -36,13 +36,13 @@ public final class PermitTable implements Structure {
     public static final long NO_LEASE = -2;
     public static final long OTHER_CAPACITY = -3;
 
-    private static final int ACQUIRE = 1;
+    static final int ACQUIRE = 1;
     static final int RELEASE = 2;
-    private static final int STATUS = 3;
-    private static final int GRANTS = 4;
+    static final int STATUS = 3;
+    static final int GRANTS = 4;
 
     /** Has its own number so that a group refuses the lock until it can also downgrade it. */
-    private static final int ACQUIRE_READ_WRITE = 5;
+    static final int ACQUIRE_READ_WRITE = 5;
 
     static final int DOWNGRADE = 6;
 
@@ -170,7 +170,9 @@ public final class PermitTable implements Structure {
             return Operation.requiring(
                     MemberCapabilities.EXTENDED_COORDINATION,
                     context -> {
-                        onDowngrade(lease, sequence, context);
+if (context.leaseExists(lease)) {
+onDowngrade(lease, sequence, context);
+}
                         return Payload.EMPTY;
                     });
         }

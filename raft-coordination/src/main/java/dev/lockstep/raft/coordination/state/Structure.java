@@ -111,6 +111,10 @@ public interface Structure {
 
         EventSink events();
 
+        /**
+         * Returns whether a lease exists and the command's sender may use it. Every command that
+         * acts under a lease must check this.
+         */
         boolean leaseExists(long lease);
 
         /** Returns a number above all earlier ones, even after a restore or a quorum recovery. */

@@ -54,9 +54,13 @@ public final class Wire {
                 });
     }
 
+    static DataInputStream input(Payload payload) {
+        return new DataInputStream(new ByteArrayInputStream(payload.toByteArray()));
+    }
+
     /** Decodes a whole payload, or throws {@link IllegalArgumentException}. */
     public static <T> T decode(Payload payload, Reader<T> reader) {
-        DataInputStream in = new DataInputStream(new ByteArrayInputStream(payload.toByteArray()));
+        DataInputStream in = input(payload);
         try {
             T value = reader.read(in);
             if (in.available() > 0) {

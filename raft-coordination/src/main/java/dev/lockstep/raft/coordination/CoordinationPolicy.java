@@ -1,0 +1,155 @@
+package dev.lockstep.raft.coordination;
+
+import dev.lockstep.raft.coordination.state.LeaseOwners;
+import dev.lockstep.raft.coordination.state.MapFormat;
+import dev.lockstep.raft.coordination.state.RequiredRights;
+import dev.lockstep.raft.coordination.state.Right;
+import dev.lockstep.raft.coordination.state.Wire;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.AccessPolicy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rights of a remote client in a coordination group, for {@code Authorizer.byPolicy}. It denies
+ * whatever it does not grant. Immutable.
+ *
+ * <p>A client that may write keys or use structures may also have leases. Only clients with the
+ * same owner name can renew or revoke those, bind keys to them, or acquire and release under them,
+ * apart from members, clients without a policy, and {@link Builder#revokeLeases}. These leases need
+ * feature level 2 on all members.
+ */
+public final class CoordinationPolicy implements AccessPolicy {
+    private static final CoordinationPolicy READ_ONLY = builder("read-only").readAll().build();
+
+    private final long owner;
+    private final boolean readsAll;
+    private final List<Right> rights;
+
+    private CoordinationPolicy(Builder builder) {
+        owner = LeaseOwners.ownerId(builder.owner);
+        readsAll = builder.readsAll;
+        rights = List.copyOf(builder.rights);
+    }
+
+    /** Returns a policy with {@link Builder#readAll} only. It allows no session and no lease. */
+    public static CoordinationPolicy readOnly() {
+        return READ_ONLY;
+    }
+
+    /**
+     * Returns a builder without any rights.
+     *
+     * @param owner the name, of 1 to 200 characters, to which the client's leases belong. It must
+     *     be the same on every host
+     */
+    public static Builder builder(String owner) {
+        return new Builder(Wire.checkName(owner));
+    }
+
+    @Override
+    public @Nullable Payload admit(Payload command) {
+        List<Right> needed = RequiredRights.ofCommand(command);
+        if (needed == null || !hasAll(needed)) {
+            return null;
+        }
+        return needed.contains(Right.OWN_LEASES) ? LeaseOwners.wrap(owner, command) : command;
+    }
+
+    @Override
+    public boolean allowsQuery(Payload query) {
+        List<Right> needed = RequiredRights.ofQuery(query);
+        return needed != null && hasAll(needed);
+    }
+
+    @Override
+    public boolean allowsEvents(String topicPrefix) {
+        Right needed = RequiredRights.ofTopics(topicPrefix);
+        return needed != null && has(needed);
+    }
+
+    @Override
+    public boolean allowsSessions() {
+        return rights.stream().anyMatch(Right::writes);
+    }
+
+    private boolean hasAll(List<Right> needed) {
+        return needed.stream().allMatch(this::has);
+    }
+
+    private boolean has(Right needed) {
+        boolean isData = needed.scope() == Right.Scope.KEYS || needed.scope() == Right.Scope.NAMES;
+        return (readsAll && isData && !needed.writes())
+                || rights.stream().anyMatch(right -> right.includes(needed));
+    }
+
+    /** Collects rights, which add up. An empty prefix matches everything. Not thread-safe. */
+    public static final class Builder {
+        private final String owner;
+        private final List<Right> rights = new ArrayList<>();
+        private boolean readsAll;
+
+        private Builder(String owner) {
+            this.owner = owner;
+        }
+
+        /** Allows {@link #readKeys} in every map and {@link #observe} for every name. */
+        public Builder readAll() {
+            readsAll = true;
+            return this;
+        }
+
+        /**
+         * Allows getting and comparing the keys with a prefix, and listing and watching that prefix
+         * or a longer one.
+         */
+        public Builder readKeys(String map, String keyPrefix) {
+            return add(keys(false, map, keyPrefix));
+        }
+
+        /** Allows {@link #readKeys}, and putting and deleting the same keys. */
+        public Builder writeKeys(String map, String keyPrefix) {
+            return add(keys(true, map, keyPrefix)).add(Right.OWN_LEASES);
+        }
+
+        /**
+         * Allows reading and following the locks, elections, semaphores, latches and atomic longs
+         * whose names have a prefix.
+         */
+        public Builder observe(String namePrefix) {
+            return add(Right.names(false, Objects.requireNonNull(namePrefix, "namePrefix")));
+        }
+
+        /** Allows every operation on the structures, other than maps, whose names have a prefix. */
+        public Builder use(String namePrefix) {
+            return add(Right.names(true, Objects.requireNonNull(namePrefix, "namePrefix")))
+                    .add(Right.OWN_LEASES);
+        }
+
+        /** Allows inspecting all locks, leases and map names, but not keys or values. */
+        public Builder inspect() {
+            return add(Right.INSPECTION);
+        }
+
+        /** Allows revoking any lease, which frees its locks and deletes its keys in every map. */
+        public Builder revokeLeases() {
+            return add(Right.REVOCATION);
+        }
+
+        /** Returns the policy. */
+        public CoordinationPolicy build() {
+            return new CoordinationPolicy(this);
+        }
+
+        private static Right keys(boolean writes, String map, String prefix) {
+            return Right.keys(writes, MapFormat.checkName(map), MapFormat.checkPrefix(prefix));
+        }
+
+        private Builder add(Right right) {
+            rights.add(right);
+            return this;
+        }
+    }
+}

@@ -1,0 +1,172 @@
+package dev.lockstep.raft.coordination.state;
+
+import dev.lockstep.raft.coordination.map.Mutation;
+import dev.lockstep.raft.coordination.map.Transaction;
+import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.model.Payload;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the rights that a request needs. It lists every operation, so that a new one is denied
+ * until it is added here. Null means that no right suffices: the request is malformed, unknown, or
+ * one that only hosts send.
+ */
+public final class RequiredRights {
+    private static final List<Right> OWN_LEASES = List.of(Right.OWN_LEASES);
+    private static final Pattern GRANT_TOPIC = Pattern.compile("l/[0-9]{1,19}/");
+    private static final Pattern NAMED_TOPIC = Pattern.compile("([a-z])/([1-9][0-9]{0,2})/");
+
+    private RequiredRights() {}
+
+    public static @Nullable List<Right> ofCommand(Payload command) {
+        try {
+            DataInputStream in = Wire.input(command);
+            int structure = in.readUnsignedByte();
+            int operation = in.readUnsignedByte();
+            return switch (structure) {
+                case Wire.LEASES ->
+                        isOneOf(operation, LeaseTable.GRANT, LeaseTable.RENEW, LeaseTable.REVOKE)
+                                ? OWN_LEASES
+                                : null;
+                case Wire.PERMITS -> ofPermitCommand(operation, in);
+                case MapFormat.ID -> ofCommit(MapFormat.readCommit(operation, in));
+                case CounterTable.ID ->
+                        isOneOf(
+                                        operation,
+                                        CounterTable.ADD,
+                                        CounterTable.SET,
+                                        CounterTable.COMPARE_AND_SET)
+                                ? named(true, in)
+                                : null;
+                case BucketTable.ID -> operation == 1 ? named(true, in) : null;
+                case InspectionFormat.ID ->
+                        operation == InspectionFormat.REVOKE ? List.of(Right.REVOCATION) : null;
+                default -> null;
+            };
+        } catch (IOException | IllegalArgumentException malformed) {
+            return null;
+        }
+    }
+
+    private static @Nullable List<Right> ofPermitCommand(int operation, DataInputStream in)
+            throws IOException {
+        if (isOneOf(operation, PermitTable.RELEASE, PermitTable.DOWNGRADE)) {
+            return OWN_LEASES;
+        }
+        if (!isOneOf(operation, PermitTable.ACQUIRE, PermitTable.ACQUIRE_READ_WRITE)) {
+            return null;
+        }
+        PermitQueue.Ticket ticket = PermitQueue.Ticket.read(in);
+        if (ticket.request().queue().equals(LeaseNames.QUEUE + ticket.lease())) {
+            return OWN_LEASES;
+        }
+        Right queue = ofQueue(true, ticket.request().queue());
+        return queue == null ? null : List.of(queue, Right.OWN_LEASES);
+    }
+
+    private static @Nullable Right ofQueue(boolean writes, String queue) {
+        return PermitRequest.KINDS.stream().anyMatch(queue::startsWith)
+                ? Right.names(writes, queue.substring(1))
+                : null;
+    }
+
+    /** Covers both branches, because the state decides which one runs. */
+    private static List<Right> ofCommit(MapFormat.Commit commit) {
+        String map = commit.map();
+        Transaction transaction = commit.transaction();
+        List<Right> needed = new ArrayList<>();
+        transaction.conditions().forEach(each -> needed.add(Right.keys(false, map, each.key())));
+        transaction.locks().forEach(each -> needed.add(Right.names(false, each.name())));
+        List<Mutation> mutations = new ArrayList<>(transaction.mutations(true));
+        mutations.addAll(transaction.mutations(false));
+        for (Mutation mutation : mutations) {
+            needed.add(Right.keys(true, map, keyOrPrefix(mutation)));
+            if (MapFormat.leaseOf(mutation) != 0) {
+                needed.add(Right.OWN_LEASES);
+            }
+        }
+        return needed;
+    }
+
+    private static String keyOrPrefix(Mutation mutation) {
+        if (mutation instanceof Mutation.ExpiringPut expiring) {
+            return expiring.put().key();
+        }
+        return mutation instanceof Mutation.DeletePrefix deletion
+                ? deletion.prefix()
+                : ((Write) mutation).key();
+    }
+
+    public static @Nullable List<Right> ofQuery(Payload query) {
+        try {
+            DataInputStream in = Wire.input(query);
+            int structure = in.readUnsignedByte();
+            int operation = in.readUnsignedByte();
+            return switch (structure) {
+                case Wire.PERMITS -> ofPermitQuery(operation, in);
+                case MapFormat.ID ->
+                        isOneOf(operation, MapFormat.GET, MapFormat.PAGE)
+                                ? List.of(Right.keys(false, in.readUTF(), in.readUTF()))
+                                : null;
+                case CounterTable.ID -> operation == CounterTable.GET ? named(false, in) : null;
+                case InspectionFormat.ID ->
+                        operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS
+                                ? List.of(Right.INSPECTION)
+                                : null;
+                default -> null;
+            };
+        } catch (IOException malformed) {
+            return null;
+        }
+    }
+
+    private static @Nullable List<Right> ofPermitQuery(int operation, DataInputStream in)
+            throws IOException {
+        if (operation == PermitTable.GRANTS) {
+            // No lease has the ID 0, with which every client probes its connection.
+            return in.readLong() == 0 ? List.of() : OWN_LEASES;
+        }
+        Right queue = operation == PermitTable.STATUS ? ofQueue(false, in.readUTF()) : null;
+        return queue == null ? null : List.of(queue);
+    }
+
+    /** Requires a prefix to hold a whole name, because a shorter one matches other names too. */
+    public static @Nullable Right ofTopics(String prefix) {
+        if (GRANT_TOPIC.matcher(prefix).matches()) {
+            return Right.OWN_LEASES;
+        }
+        Matcher start = NAMED_TOPIC.matcher(prefix);
+        if (!start.lookingAt()) {
+            return null;
+        }
+        int end = start.end() + Integer.parseInt(start.group(2));
+        if (end > prefix.length()) {
+            return null;
+        }
+        String name = prefix.substring(start.end(), end);
+        return switch (start.group(1)) {
+            case "m" -> Right.keys(false, name, prefix.substring(end));
+            case "e" -> ofQueue(false, name);
+            default -> null;
+        };
+    }
+
+    private static List<Right> named(boolean writes, DataInputStream in) throws IOException {
+        return List.of(Right.names(writes, in.readUTF()));
+    }
+
+    private static boolean isOneOf(int operation, int... operations) {
+        for (int each : operations) {
+            if (each == operation) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,41 @@
+package dev.lockstep.raft.coordination.state;
+
+/**
+ * A right that a request needs, or that a policy grants.
+ *
+ * @param writes whether it includes changes
+ * @param map the map for {@link Scope#KEYS}; otherwise empty
+ * @param prefix the start of all the keys or names concerned
+ */
+public record Right(Scope scope, boolean writes, String map, String prefix) {
+    /** The right to open sessions and leases, and to act under the client's own leases. */
+    public static final Right OWN_LEASES = new Right(Scope.OWN_LEASES, true, "", "");
+
+    public static final Right INSPECTION = new Right(Scope.INSPECTION, false, "", "");
+    public static final Right REVOCATION = new Right(Scope.REVOCATION, true, "", "");
+
+    /** The things to which a right applies. */
+    public enum Scope {
+        KEYS,
+        /** The structures other than maps. */
+        NAMES,
+        OWN_LEASES,
+        INSPECTION,
+        REVOCATION
+    }
+
+    public static Right keys(boolean writes, String map, String prefix) {
+        return new Right(Scope.KEYS, writes, map, prefix);
+    }
+
+    public static Right names(boolean writes, String prefix) {
+        return new Right(Scope.NAMES, writes, "", prefix);
+    }
+
+    public boolean includes(Right other) {
+        return scope == other.scope
+                && (writes || !other.writes)
+                && map.equals(other.map)
+                && other.prefix.startsWith(prefix);
+    }
+}

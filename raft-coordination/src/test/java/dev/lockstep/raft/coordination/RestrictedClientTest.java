@@ -1,0 +1,220 @@
+package dev.lockstep.raft.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.lockstep.raft.client.Authorizer;
+import dev.lockstep.raft.client.ClientServer;
+import dev.lockstep.raft.client.RaftClient;
+import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.MapScan;
+import dev.lockstep.raft.coordination.map.Compare;
+import dev.lockstep.raft.coordination.map.KeyValue;
+import dev.lockstep.raft.coordination.map.Listing;
+import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.map.Transaction;
+import dev.lockstep.raft.coordination.map.Write;
+import dev.lockstep.raft.coordination.state.InspectionFormat;
+import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
+import dev.lockstep.raft.node.GroupClient;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.AccessPolicy;
+import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.ReadLevel;
+import dev.lockstep.raft.storage.FileStorage;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Remote clients with policies, whose token is their name. */
+@Tag("slow")
+@Timeout(value = 30, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class RestrictedClientTest {
+    private static final Duration TTL = Duration.ofHours(1);
+    private static final Map<String, AccessPolicy> POLICIES =
+            Map.of(
+                    "reader",
+                    CoordinationPolicy.readOnly(),
+                    "orders",
+                    CoordinationPolicy.builder("orders").writeKeys("m", "o/").use("o/").build(),
+                    "operator",
+                    CoordinationPolicy.builder("operator").inspect().revokeLeases().build());
+
+    @TempDir Path directory;
+    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
+    private Coordination member;
+    private ClientServer server;
+
+    @BeforeEach
+    void start() throws IOException {
+        RaftHost host =
+                RaftHost.builder()
+                        .cluster("test")
+                        .node("n1")
+                        .peers("n1=h:1")
+                        .storage(FileStorage.in(directory).withSegmentBytes(1 << 20))
+                        .transport(new RestoredGroupTest.NoNetwork())
+                        .start();
+        opened.push(host);
+        opened.push(member = Coordination.builder().leaseTtl(TTL).open(host));
+        Authorizer byToken =
+                Authorizer.byPolicy((client, group) -> POLICIES.get(client.token().orElseThrow()));
+        server = ClientServer.builder().listen("127.0.0.1:0").authorizer(byToken).start(host);
+        opened.push(server);
+        member.map("m").put("secret", "1");
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        for (AutoCloseable each : opened) {
+            each.close();
+        }
+    }
+
+    @Test
+    void readOnlyClientReadsAndWatchesWithoutASession() {
+        Coordination reader = connect("reader");
+        DistributedMap map = reader.map("m");
+        var changed = new CompletableFuture<MapChange>();
+        var unused = map.watch("", map.list("").revision(), changed::complete);
+        var elected = new CompletableFuture<Object>();
+        opened.push(reader.election("e").observe(leader -> leader.ifPresent(elected::complete)));
+        member.map("m").put("secret", "2");
+        member.election("e").campaign("member").join();
+
+        assertThat(changed.join().puts()).extracting(KeyValue::text).containsExactly("2");
+        assertThat(elected.join()).asString().contains("member");
+        assertThat(reader.lock("a").isLocked()).isFalse();
+        assertThat(reader.atomicLong("a").get()).isZero();
+        assertDenied(() -> map.put("k", "v"));
+        assertDenied(() -> reader.lease(TTL));
+        assertDenied(() -> reader.lock("a").lock());
+        assertDenied(() -> reader.group().openSession().join());
+        assertDenied(() -> read(reader, InspectionFormat.leases(0, 1)));
+    }
+
+    @Test
+    void clientIsConfinedToItsKeys() {
+        Coordination orders = connect("orders");
+        DistributedMap map = orders.map("m");
+        long revision = map.put("o/1", "v");
+        Write own = Write.put("o/2", "v");
+        Transaction ifOwn = Transaction.when(Compare.exists("o/1")).then(own);
+
+        assertDenied(() -> map.get("secret"));
+        assertDenied(() -> map.list("o"));
+        assertDenied(() -> map.watch("", revision, change -> {}).ended().join());
+        assertDenied(() -> orders.group().nextEvents("", 0).join());
+        assertDenied(() -> orders.map("mo").put("o/1", "v"));
+        assertDenied(() -> map.commit(Transaction.when(Compare.value("secret", "1")).then(own)));
+        assertDenied(() -> map.commit(ifOwn.otherwise(Write.delete("secret"))));
+        assertDenied(() -> map.commit(Transaction.of(Write.deletePrefix("o"))));
+        assertThat(map.page("o/", "a", 9).entries()).extracting(KeyValue::key).containsOnly("o/1");
+
+        var denied = map.commitAsync(Transaction.of(Write.delete("secret")));
+        assertThat(map.commitAsync(ifOwn).join().succeeded()).as("the session's next").isTrue();
+        assertDenied(denied::join);
+
+        var changed = new CompletableFuture<MapChange>();
+        var unused = map.watch("o/", map.list("o/").revision(), changed::complete);
+        member.map("m").commit(Transaction.of(Write.put("secret", "2"), own));
+        assertThat(changed.join().puts()).extracting(KeyValue::key).containsExactly("o/2");
+    }
+
+    @Test
+    void listingOfSeveralPagesNeedsOnlyItsPrefix() {
+        for (String key : List.of("o/1", "o/2", "o/3")) {
+            member.map("m").put(key, Payload.wrap(new byte[200_000]));
+        }
+        GroupClient group = connect("orders").group();
+        GroupClient changing =
+                (GroupClient)
+                        Proxy.newProxyInstance(
+                                getClass().getClassLoader(),
+                                new Class<?>[] {GroupClient.class},
+                                (proxy, method, arguments) -> {
+                                    if (method.getName().equals("readStamped")) {
+                                        member.map("m").put("secret", "2");
+                                    }
+                                    return method.invoke(group, arguments);
+                                });
+        Connection connection = new Connection(group, Clock.SYSTEM, null);
+        opened.push(connection::stopLoops);
+        Listing listing = MapScan.list(connection, changing, "m", "o/").join();
+        assertThat(listing.entries()).hasSize(3);
+    }
+
+    @Test
+    void clientUsesItsOwnLocksAndLeasesOnly() {
+        Coordination orders = connect("orders");
+        Lease foreign = member.lease(TTL);
+        member.map("m").put("leased", "v", foreign);
+        Permit first = member.lock("o/a").acquireAsync().join();
+        CompletableFuture<Permit> next = orders.lock("o/a").acquireAsync();
+        first.releaseAsync().join();
+        next.join().releaseAsync().join();
+        assertThat(member.lock("o/a").isLocked()).isFalse();
+        assertDenied(() -> orders.lock("b").lock());
+        assertDenied(() -> orders.atomicLong("b").get());
+
+        Lease own = orders.lease(TTL);
+        orders.map("m").put("o/1", "v", own);
+        own.revokeAsync().join();
+        assertThat(member.map("m").get("o/1")).isEmpty();
+
+        assertThatThrownBy(() -> orders.map("m").put("o/1", "v", foreign))
+                .hasMessageContaining("lease " + foreign.id());
+        orders.group().propose(LeaseTable.revoke(List.of(foreign.id()))).join();
+        assertThat(member.map("m").get("leased")).isPresent();
+        assertDenied(() -> orders.group().propose(InspectionFormat.revoke(foreign.id())).join());
+
+        Coordination operator = connect("operator");
+        assertThat(read(operator, InspectionFormat.lease(foreign.id())).size()).isPositive();
+        operator.group().propose(InspectionFormat.revoke(foreign.id())).join();
+        assertDenied(() -> operator.map("m").get("secret"));
+    }
+
+    @Test
+    void clientWithoutAPolicyIsDenied() {
+        assertDenied(() -> connect("unknown").map("m").get("secret"));
+    }
+
+    private static Payload read(Coordination client, Payload query) {
+        return client.group().read(query, ReadLevel.LINEARIZABLE).join();
+    }
+
+    private Coordination connect(String token) {
+        RaftClient client =
+                RaftClient.builder().cluster("test").seeds(server.address()).token(token).build();
+        opened.push(client);
+        Coordination coordination =
+                Coordination.builder()
+                        .leaseTtl(TTL)
+                        .connect(client.group(Coordination.DEFAULT_GROUP));
+        opened.push(coordination);
+        return coordination;
+    }
+
+    private static void assertDenied(ThrowingCallable call) {
+        assertThatThrownBy(call)
+                .hasMessageContaining("is not authorized")
+                .extracting(failure -> ((NotDone) RaftException.in(failure)).reason())
+                .isEqualTo(NotDone.Reason.REFUSED);
+    }
+}
