@@ -64,7 +64,15 @@ final class CoordinationCluster implements AutoCloseable {
     }
 
     Program client(Version version) throws IOException {
-        return launch(version, "client", CoordinationClient.class, name, running(Ports::client));
+        return client(version, CoordinationClient.class);
+    }
+
+    Program client(Version version, Class<?> main) throws IOException {
+        return launch(version, "client", main, name, running(Ports::client));
+    }
+
+    Program host(String node) {
+        return hosts.get(node);
     }
 
     /** Returns the options with which {@code lockstep} reaches the running hosts. */

@@ -1,17 +1,23 @@
 package dev.lockstep.compatibility;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftException;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
+import java.io.BufferedReader;
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.OutputStream;
+import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.util.HexFormat;
 
 /** Hosts the coordination group and a counter. It may use only the latest release's API. */
 final class CoordinationHost {
@@ -19,7 +25,7 @@ final class CoordinationHost {
 
     private CoordinationHost() {}
 
-    /** Takes a configuration file, and runs until standard input ends. */
+    /** Takes a configuration file, and proposes each line of standard input, in hexadecimal. */
     public static void main(String[] arguments) throws IOException {
         HostConfig config = HostConfig.loader().file(Path.of(arguments[0])).load();
         try (RaftHost host = config.hostBuilder().start();
@@ -27,9 +33,25 @@ final class CoordinationHost {
             var unused = host.open(COUNTER, new Counter());
             try (ClientServer server = config.clientServer().orElseThrow().start(host)) {
                 System.out.println(Program.REPLY + coordination.group().id() + server.address());
-                System.in.transferTo(OutputStream.nullOutputStream());
+                var requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+                for (String hex = requests.readLine(); hex != null; hex = requests.readLine()) {
+                    String outcome =
+                            coordination
+                                    .group()
+                                    .propose(Payload.wrap(HexFormat.of().parseHex(hex)))
+                                    .thenApply(response -> "done")
+                                    .exceptionally(failure -> describe(RaftException.in(failure)))
+                                    .join();
+                    System.out.println(Program.REPLY + outcome);
+                }
             }
         }
+    }
+
+    static String describe(RaftException failure) {
+        return (failure instanceof NotDone notDone ? notDone.reason() : "UNKNOWN")
+                + ": "
+                + failure.getMessage();
     }
 
     private static final class Counter implements StateMachine {

@@ -19,6 +19,11 @@ import org.junit.jupiter.api.io.TempDir;
 /** Moves a coordination cluster of the latest release to this version while clients hold locks. */
 class CoordinationUpgradeIT {
     private static final String[] NODES = {"n1", "n2", "n3"};
+    private static final List<String> NEW_FEATURES =
+            List.of("read-write-lock", "ttl", "lock-condition", "delete-prefix");
+
+    /** The downgrade of a write lock that nobody holds. */
+    private static final String NEW_COMMAND = "0206" + "00".repeat(16);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path directory;
@@ -80,8 +85,43 @@ class CoordinationUpgradeIT {
         restart("n1", current, "n3"); // a released leader sends its snapshot to this version
         restart("n3", released, "n1"); // and the other way round
         restart("n2", current, "n3");
+        Program features = cluster.client(current, NewFeatureClient.class);
+        assertNewFeaturesAreRefused(features);
+
         restart("n3", current, "n1");
+        cluster.kill("n3"); // the others have seen its level
+        for (String feature : NEW_FEATURES) {
+            assertThat(features.ask(feature)).as(feature).isEqualTo("done");
+        }
+        assertThat(cluster.host("n2").ask(NEW_COMMAND)).isEqualTo("done");
+        cluster.snapshot();
+        cluster.start(current, "n3");
+        cluster.lockstep("transfer", "n3", "--all-groups");
+        assertUnchanged(oldClient, newClient);
         releaseAll();
+    }
+
+    /** Tries every host under a leader of each version. Only n3 runs the release. */
+    private void assertNewFeaturesAreRefused(Program features) throws Exception {
+        for (String leader : List.of("n1", "n3")) {
+            cluster.lockstep("transfer", leader, "--all-groups");
+            for (String feature : NEW_FEATURES) {
+                assertThat(features.ask(feature))
+                        .as(feature)
+                        .matches("REFUSED: .*(\\[n3] run an older version|upgrade this host).*");
+                assertThat(features.ask("put")).isEqualTo("done");
+            }
+            for (String node : NODES) {
+                String outcome;
+                do {
+                    outcome = cluster.host(node).ask(NEW_COMMAND);
+                } while (outcome.startsWith("BEHIND"));
+                assertThat(outcome)
+                        .startsWith("REFUSED")
+                        .contains(node.equals("n3") ? "upgrade this host" : "[n3] run an older");
+            }
+        }
+        assertUnchanged(oldClient); // n3 leads, so it has not halted
     }
 
     /** Restarts a host after the others have compacted what it missed, and reads its replica. */

@@ -72,7 +72,8 @@ class RestrictedClientTest {
                         .transport(new RestoredGroupTest.NoNetwork())
                         .start();
         opened.push(host);
-        opened.push(member = Coordination.builder().leaseTtl(TTL).open(host));
+        member = Coordination.builder().leaseTtl(TTL).open(host);
+        opened.push(member);
         Authorizer byToken =
                 Authorizer.byPolicy((client, group) -> POLICIES.get(client.token().orElseThrow()));
         server = ClientServer.builder().listen("127.0.0.1:0").authorizer(byToken).start(host);

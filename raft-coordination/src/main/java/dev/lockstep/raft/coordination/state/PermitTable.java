@@ -170,9 +170,9 @@ public final class PermitTable implements Structure {
             return Operation.requiring(
                     MemberCapabilities.EXTENDED_COORDINATION,
                     context -> {
-if (context.leaseExists(lease)) {
-onDowngrade(lease, sequence, context);
-}
+                        if (context.leaseExists(lease)) {
+                            onDowngrade(lease, sequence, context);
+                        }
                         return Payload.EMPTY;
                     });
         }

@@ -64,7 +64,9 @@ class RequiredRightsTest {
         forHostsOnly(Quota.set(1));
         forHostsOnly(LeaseOwners.wrap(1, LeaseTable.revoke(List.of(1L))));
 
-        assertThat(known(new CoordinationMachine()::validateProposal)).contains("3/1").isSubsetOf(classified);
+        assertThat(known(new CoordinationMachine()::validateProposal))
+                .contains("3/1")
+                .isSubsetOf(classified);
     }
 
     @Test
@@ -149,7 +151,10 @@ class RequiredRightsTest {
                                     }));
                 } catch (IllegalArgumentException e) {
                     if (e.getMessage()
-                            .matches(".*(unknown (structure " + structure + "\\b|.*command|.*query)|no queries).*")) {
+                            .matches(
+                                    ".*(unknown (structure "
+                                            + structure
+                                            + "\\b|.*command|.*query)|no queries).*")) {
                         continue;
                     }
                 }
