@@ -2,12 +2,13 @@ package com.example.inventory;
 
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
-import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.RateLimiter;
 import dev.lockstep.raft.coordination.map.Compare;
 import dev.lockstep.raft.coordination.map.KeyValue;
 import dev.lockstep.raft.coordination.map.Listing;
 import dev.lockstep.raft.coordination.map.MapChange;
+import dev.lockstep.raft.coordination.map.Registration;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.node.Subscription;
@@ -27,10 +28,11 @@ final class SharedData {
         return poolSize;
     }
 
-    static Lease register(Coordination coordination) {
-        Lease lease = coordination.lease(Duration.ofSeconds(10));
-        coordination.map("services").put("orders/instance-1", "orders-1:8080", lease);
-        return lease;
+    static Registration register(Coordination coordination) {
+        DistributedMap services = coordination.map("services");
+        Registration instance =
+                services.register("orders/1", "orders-1:8080", Duration.ofSeconds(10));
+        return instance;
     }
 
     static Subscription discover(
@@ -47,6 +49,13 @@ final class SharedData {
                         .then(Write.put("db/primary", "db-2"), Write.delete("db/standby"));
         boolean switched = config.commit(failover).succeeded();
         return switched;
+    }
+
+    static boolean deploy(DistributedMap config, FencedLock lock) {
+        Transaction replace =
+                Transaction.when(Compare.lockHeld("deploy", lock.token()))
+                        .then(Write.deletePrefix("routes/"), Write.put("routes/orders", "v2"));
+        return config.commit(replace).succeeded();
     }
 
     static Subscription follow(

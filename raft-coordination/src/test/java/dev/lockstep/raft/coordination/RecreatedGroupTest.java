@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.coordination.map.Listing;
+import dev.lockstep.raft.coordination.map.Registration;
 import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.model.HistoryChanged;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -158,6 +160,44 @@ class RecreatedGroupTest {
         assertThat(member.map("m").get("k")).isEmpty();
         survivor.map("m").put("k", "v", survivor.lease(TTL));
         assertThat(member.map("m").get("k")).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void registrationWritesItsKeyInTheNewHistory(boolean hostsReportHistory) throws Exception {
+        connect(hostsReportHistory);
+        Registration registration = survivor.map("m").register("k", "v", TTL);
+        recreate();
+        BlockingQueue<Listing> listings = new LinkedBlockingQueue<>();
+        member.map("m").observe("", listings::add);
+
+        Listing first = listings.take();
+        assertThat((first.entries().isEmpty() ? listings.take() : first).texts())
+                .containsOnlyKeys("k");
+        registration.close();
+        assertThat(member.map("m").get("k")).isEmpty();
+    }
+
+    @Test
+    void registrationDoesNotMistakeANewLeaseForItsOwn() throws Exception {
+        connect(true);
+        Registration former = survivor.map("m").register("k", "former", TTL);
+        long formerLease = member.map("m").get("k").orElseThrow().lease();
+        String address = server.address();
+        stop();
+        create("new", "127.0.0.1:0");
+        member.map("m").register("k", "new", TTL);
+        assertThat(member.map("m").get("k").orElseThrow().lease()).isEqualTo(formerLease);
+        server.close();
+        server = ClientServer.builder().listen(address).start(host);
+
+        survivor.map("m").get("k"); // waits for the new connection
+        former.update("updated");
+        survivor.map("m").register("other", "v", TTL).close();
+        assertThat(former.isRegistered()).isFalse();
+        former.close();
+
+        assertThat(member.map("m").list("").texts()).containsExactly(Map.entry("k", "new"));
     }
 
     @Test
