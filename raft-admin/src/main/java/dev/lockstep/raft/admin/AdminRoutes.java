@@ -55,7 +55,12 @@ final class AdminRoutes implements AutoCloseable {
             routes.put(path, call(Route.Kind.READ, request -> api.get(path, request::parameter)));
         }
         for (String path : AdminApi.POST_PATHS) {
-            Route.Kind kind = path.equals("/v1/backup") ? Route.Kind.DOWNLOAD : Route.Kind.CHANGE;
+            Route.Kind kind =
+                    switch (path) {
+                        case "/v1/backup" -> Route.Kind.DOWNLOAD;
+                        case "/v1/map/get", "/v1/map/list", "/v1/map/watch" -> Route.Kind.DATA;
+                        default -> Route.Kind.CHANGE;
+                    };
             routes.put(path, call(kind, request -> api.post(path, request.body())));
         }
     }
@@ -67,6 +72,7 @@ final class AdminRoutes implements AutoCloseable {
     /** Refuses further API requests. */
     void stop() {
         stopped = true;
+        api.stop();
     }
 
     @Override

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * hostBuilder.extension(AdminServer.builder().listen("8080").token(secret).build());
  * }</pre>
  *
- * <p>Anyone who can connect can read the status. Changes and backups need the token or a client
- * certificate. An instance serves one host, once.
+ * <p>Anyone who can connect can read the status. Changes, backups and map keys need the token or a
+ * client certificate. An instance serves one host, once.
  */
 public final class AdminServer implements HostExtension, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AdminServer.class);
@@ -285,7 +285,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
             return this;
         }
 
-        /** Sets the bearer token that permits changes and backups. Default: none. */
+        /** Sets the bearer token that permits changes, backups and reading maps. Default: none. */
         public Builder token(String token) {
             if (!token.matches("[!-~]([ -~]*[!-~])?")) {
                 throw new IllegalArgumentException(
@@ -297,7 +297,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
 
         /**
          * Serves HTTPS. The trusted CAs verify other nodes' endpoints, and every client certificate
-         * from them permits changes and backups. Default: plaintext.
+         * from them permits what the token does. Default: plaintext.
          */
         public Builder tls(TlsOptions tls) {
             this.tls = Objects.requireNonNull(tls, "tls");

@@ -100,6 +100,11 @@ final class BrowserTab implements AutoCloseable {
         call("Input.insertText", Map.of("text", text));
     }
 
+    /** Answers all further confirmation dialogs. */
+    void confirm(boolean answer) throws IOException {
+        evaluate("window.confirm = () => " + answer);
+    }
+
     private String evaluate(String expression) throws IOException {
         return call("Runtime.evaluate", Map.of("expression", "String(" + expression + ")"))
                 .getAsJsonObject("result")

@@ -29,6 +29,9 @@ final class AdminClient {
     private static final int MAX_JSON_BYTES = 32 << 20;
     private static final Gson GSON = new Gson();
 
+    /** How an endpoint of any release begins its response to a path that it does not know. */
+    private static final String UNKNOWN_ROUTE = "not found; use /live";
+
     /** Consumes a response body, whose length is -1 if it is unknown. */
     interface BodyReader<T> {
         T read(InputStream body, long length) throws IOException;
@@ -68,6 +71,15 @@ final class AdminClient {
             throw unreachable(endpoint, e);
         } finally {
             http.disconnect();
+        }
+    }
+
+    /** Sends a POST that changes nothing, and so may be repeated after any failure. */
+    <T> T query(URI endpoint, String path, Object request, Class<T> type) {
+        try {
+            return post(endpoint, path, request, (body, length) -> parse(body, type));
+        } catch (IOException e) {
+            throw unreachable(endpoint, e);
         }
     }
 
@@ -146,6 +158,11 @@ final class AdminClient {
         }
         InputStream body = http.getErrorStream();
         if (body == null || !String.valueOf(http.getContentType()).contains("json")) {
+            if (status == HttpURLConnection.HTTP_NOT_FOUND
+                    && body != null
+                    && isUnknownRoute(body)) {
+                throw CommandException.olderRelease(http.getURL().getAuthority());
+            }
             throw new IOException("HTTP status " + status);
         }
         ApiError error = parse(body, ApiError.class);
@@ -161,6 +178,11 @@ final class AdminClient {
                 Exit.REFUSED,
                 message,
                 status == HttpURLConnection.HTTP_UNAVAILABLE || "NOT_LEADER".equals(error.code()));
+    }
+
+    private static boolean isUnknownRoute(InputStream body) throws IOException {
+        return UNKNOWN_ROUTE.equals(
+                new String(body.readNBytes(UNKNOWN_ROUTE.length()), StandardCharsets.UTF_8));
     }
 
     private static <T> T parse(InputStream body, Class<T> type) throws IOException {

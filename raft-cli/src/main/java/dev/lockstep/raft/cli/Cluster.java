@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.admin.api.ClusterInfo;
 import dev.lockstep.raft.admin.api.ClusterNode;
+import dev.lockstep.raft.admin.api.CoordinationGroups;
 import dev.lockstep.raft.admin.api.GroupDetail;
 import dev.lockstep.raft.admin.api.GroupInfo;
 import dev.lockstep.raft.admin.api.GroupPage;
@@ -113,6 +114,23 @@ final class Cluster {
     /** Returns the node that served the last read. */
     String contact() {
         return identify(endpoints.get(0));
+    }
+
+    /** Returns the coordination groups of the first endpoint that has any. */
+    List<String> coordinationGroups() {
+        return read(
+                        "/v1/coordination",
+                        CoordinationGroups.class,
+                        found -> !found.groups().isEmpty())
+                .groups();
+    }
+
+    <T> T get(String node, String path, Class<T> type) {
+        return client.get(locate(node), path, type);
+    }
+
+    <T> T query(String node, String path, Object request, Class<T> type) {
+        return client.query(locate(node), path, request, type);
     }
 
     <T> T post(String node, String path, Object request, Class<T> type) {

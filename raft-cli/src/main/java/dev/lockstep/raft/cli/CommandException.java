@@ -17,14 +17,32 @@ final class CommandException extends RuntimeException {
     /** Whether the request certainly had no effect, and may succeed shortly. */
     final boolean retryable;
 
+    /** Whether the node does not know the request, which another node might. */
+    final boolean unsupported;
+
     CommandException(Exit exit, String message) {
         this(exit, message, false);
     }
 
     CommandException(Exit exit, String message, boolean retryable) {
+        this(exit, message, retryable, false);
+    }
+
+    private CommandException(Exit exit, String message, boolean retryable, boolean unsupported) {
         super(message);
+        this.unsupported = unsupported;
         this.exit = exit;
         this.retryable = retryable;
+    }
+
+    static CommandException olderRelease(String endpoint) {
+        return new CommandException(
+                Exit.REFUSED,
+                "the node at "
+                        + endpoint
+                        + " runs an older release without this command; nothing was done. Upgrade it, or use the endpoint of an upgraded node",
+                false,
+                true);
     }
 
     /** Describes an error, including those whose message is only a file or host name. */

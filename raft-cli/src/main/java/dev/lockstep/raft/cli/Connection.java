@@ -33,7 +33,7 @@ final class Connection {
             names = "--token-file",
             paramLabel = "FILE",
             scope = ScopeType.INHERIT,
-            description = "The token for changes and backups.")
+            description = "The token for changes, backups and map keys.")
     @Nullable Path tokenFile;
 
     @Option(

@@ -89,7 +89,9 @@ public final class Main {
     private static String[] expandHelp(String[] arguments) {
         List<String> words = new ArrayList<>(List.of(arguments));
         int at = words.indexOf("help");
-        if (words.isEmpty() || at == 0 || at == 1 && words.get(0).matches("members|storage")) {
+        if (words.isEmpty()
+                || at == 0
+                || at == 1 && words.get(0).matches("members|locks|leases|map|storage")) {
             words.remove("help");
             words.add("--help");
         }
@@ -105,6 +107,9 @@ public final class Main {
                         .addSubcommand(new StatusCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
+                        .addSubcommand(new LocksCommand(connection, output))
+                        .addSubcommand(new LeasesCommand(connection, output))
+                        .addSubcommand(new MapCommand(connection, output))
                         .addSubcommand(storage)
                         .registerConverter(NodeId.class, converter(NodeId::of))
                         .registerConverter(GroupId.class, converter(GroupId::of))

@@ -1,23 +1,26 @@
 package dev.lockstep.raft.cli;
 
+import static dev.lockstep.raft.model.LogText.escape;
+
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
+import dev.lockstep.raft.model.LogText;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
 /** Prints results as text or JSON. Escapes every character that could control a terminal. */
 final class Output {
-    private static final Pattern CONTROL = Pattern.compile("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]");
-
     @Option(
             names = "--json",
             scope = ScopeType.INHERIT,
@@ -52,7 +55,39 @@ final class Output {
                             .serializeNulls()
                             .disableHtmlEscaping()
                             .create();
-            gson.toJson(value).lines().map(Output::escape).forEach(out::println);
+            gson.toJson(value).lines().map(LogText::escape).forEach(out::println);
+        }
+    }
+
+    /** Prints one value of a stream on one line, in JSON mode only. */
+    void jsonLine(Object value) {
+        if (json) {
+            out.println(
+                    escape(
+                            new GsonBuilder()
+                                    .serializeNulls()
+                                    .disableHtmlEscaping()
+                                    .create()
+                                    .toJson(value)));
+        }
+    }
+
+    /** Flushes the results, and returns whether their reader has gone. */
+    boolean isClosed() {
+        return out.checkError();
+    }
+
+    /** Asks on standard error, and fails unless the answer on standard input is yes. */
+    void confirm(String consequence) throws IOException {
+        err.println(escape(consequence));
+        err.print("Type yes to continue: ");
+        err.flush();
+        String answer =
+                new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()))
+                        .readLine();
+        if (answer == null || !answer.strip().equals("yes")) {
+            throw new CommandException(
+                    Exit.REFUSED, "not confirmed; nothing was changed. In a script, use --yes");
         }
     }
 
@@ -106,19 +141,6 @@ final class Output {
 
     Progress progress(String label) {
         return new Progress(err, terminal, label);
-    }
-
-    /** Uses JSON's escape syntax, so that a line of JSON keeps its meaning. */
-    static String escape(String text) {
-        return CONTROL.matcher(text)
-                .replaceAll(
-                        match -> {
-                            StringBuilder escaped = new StringBuilder();
-                            match.group()
-                                    .chars()
-                                    .forEach(c -> escaped.append("\\u%04x".formatted(c)));
-                            return Matcher.quoteReplacement(escaped.toString());
-                        });
     }
 
     static String size(long bytes) {

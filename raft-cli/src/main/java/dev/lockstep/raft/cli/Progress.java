@@ -1,5 +1,6 @@
 package dev.lockstep.raft.cli;
 
+import dev.lockstep.raft.model.LogText;
 import java.io.PrintWriter;
 import java.util.concurrent.TimeUnit;
 
@@ -26,7 +27,7 @@ final class Progress implements AutoCloseable {
         int filled = percent * BAR_WIDTH / 100;
         String bar =
                 terminal ? "[" + "#".repeat(filled) + "-".repeat(BAR_WIDTH - filled) + "] " : "";
-        latest = Output.escape(bar + percent + "% " + label + ": " + detail);
+        latest = LogText.escape(bar + percent + "% " + label + ": " + detail);
         if (System.nanoTime() - dueNanos >= 0) {
             show();
         }

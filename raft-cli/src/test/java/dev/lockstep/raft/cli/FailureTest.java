@@ -64,6 +64,30 @@ class FailureTest {
     }
 
     @Test
+    void olderReleaseIsNamedAsTheCause() throws IOException {
+        String endpoint =
+                serve(
+                        exchange -> {
+                            exchange.sendResponseHeaders(404, 0);
+                            exchange.getResponseBody()
+                                    .write(
+                                            "not found; use /live, /ready or /metrics\n"
+                                                    .getBytes(StandardCharsets.UTF_8));
+                            exchange.close();
+                        });
+        servers.get(0)
+                .createContext(
+                        "/v1/group",
+                        reply(
+                                200,
+                                "{'status':{'node':'n1','role':'LEADER','members':{'voters':['n1'],'outgoing':[],'learners':[],'witnesses':[]}},'peers':[]}"));
+        for (String command :
+                List.of("locks list", "map get m k -g g", "leases revoke 1 --yes -g g")) {
+            run(command + " -e", endpoint).fails(3, "older release", "nothing was done");
+        }
+    }
+
+    @Test
     void drainWithoutASuccessorIsNotASuccess() throws IOException {
         String result = "{'leading':0,'failed':1,'failures':{'g':'no successor'}}";
         run("drain n1 -e", serve(reply(200, result))).fails(6, "g: no successor");

@@ -85,8 +85,8 @@ public final class AccessPolicy {
             return Response.refusal(
                     403,
                     "READ_ONLY",
-                    "changes and backups need credentials, and this node has none; restart it with"
-                            + " admin.token, admin.token-file or admin.tls.*");
+                    "changes, backups and map keys need credentials, and this node has none; restart"
+                            + " it with admin.token, admin.token-file or admin.tls.*");
         }
         if (!identified) {
             return Response.refusal(

@@ -1,16 +1,19 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.transport.netty.platform.LogThrottle;
+import java.util.HashMap;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs who asked for a change or backup, and its outcome. */
+/** Logs who asked for a change, a backup or the keys of a map, and its outcome. */
 final class AuditLog {
     private static final Logger LOG = LoggerFactory.getLogger("dev.lockstep.raft.admin.audit");
-    private static final int MAX_OUTCOME_CHARS = 500;
+    private static final int MAX_CHARS = 500;
 
     private final String node;
-    private final LogThrottle throttle = new LogThrottle();
+    private final Map<String, LogThrottle> throttles = new HashMap<>();
     private long anonymousRefusals;
 
     AuditLog(String node) {
@@ -18,27 +21,30 @@ final class AuditLog {
     }
 
     void record(String request, String outcome) {
-        LOG.info(
-                "{}: {}: {}",
-                node,
-                oneLine(request),
-                oneLine(outcome.substring(0, Math.min(outcome.length(), MAX_OUTCOME_CHARS))));
+        LOG.info("{}: {}: {}", node, oneLine(request), shortLine(outcome));
     }
 
-    /** Called on the event loop. Throttled, so that anonymous clients cannot fill the disk. */
-    void refusedAnonymous(String request, int status) {
+    /**
+     * Called on the event loop. Throttled, so that anonymous clients cannot fill the disk. Each
+     * route has its own throttle, so that refused reads do not hide a refused change.
+     */
+    void refusedAnonymous(String route, String request, int status) {
         anonymousRefusals++;
-        if (throttle.tryAcquire()) {
+        if (throttles.computeIfAbsent(route, key -> new LogThrottle()).tryAcquire()) {
             LOG.warn(
                     "{}: {}: refused with {} ({} such requests so far)",
                     node,
-                    oneLine(request),
+                    shortLine(request),
                     status,
                     anonymousRefusals);
         }
     }
 
+    private static String shortLine(String text) {
+        return oneLine(text.substring(0, Math.min(text.length(), MAX_CHARS)));
+    }
+
     private static String oneLine(String text) {
-        return text.replaceAll("[\\p{Cc}\\p{Z}]+", " ");
+        return LogText.escape(text.replaceAll("[\\p{Cc}\\p{Z}]+", " "));
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin.http;
 
+import dev.lockstep.raft.model.LogText;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -56,8 +57,10 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     private boolean received;
     private boolean responded;
 
-    /** Describes an authenticated change or download; null for other requests. */
+    /** Describes an authenticated POST; null for other requests. */
     private volatile @Nullable String audited;
+
+    private volatile boolean returnsData;
 
     Exchange(Shared shared, Channel channel) {
         this.shared = shared;
@@ -98,7 +101,10 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-        LOG.debug("HTTP connection from {} failed", channel.remoteAddress(), cause);
+        LOG.debug(
+                "HTTP connection from {} failed",
+                channel.remoteAddress(),
+                LogText.escapeMessages(cause));
         disconnect();
     }
 
@@ -158,8 +164,9 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
             String what = http.method() + " " + path + " from " + channel.remoteAddress();
             if (who != null) {
                 audited = what + " by " + who + " " + request.body();
+                returnsData = route.kind() == Route.Kind.DATA;
             } else if (refusal != null) {
-                shared.audit().refusedAnonymous(what, refusal.status);
+                shared.audit().refusedAnonymous(path, what + " " + request.body(), refusal.status);
             }
         }
         if (refusal == null) {
@@ -198,7 +205,9 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
                             503, "OVERLOADED", "too many such requests are running; retry later"));
             return;
         }
-        audit("started");
+        if (!returnsData) {
+            audit("started");
+        }
         setDeadline(
                 route.kind().needsCredentials()
                         ? shared.timeouts().change()
@@ -276,7 +285,9 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private void audit(Response response) {
-        if (audited != null) {
+        if (returnsData && response.status == 200) {
+            audit("200, " + response.bytes.length + " bytes");
+        } else if (audited != null) {
             audit(response.status + " " + new String(response.bytes, StandardCharsets.UTF_8));
         }
     }
@@ -304,7 +315,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     private static Response internalError(Route.Kind kind, Throwable failure) {
-        LOG.error("An HTTP request failed", failure);
+        LOG.error("An HTTP request failed", LogText.escapeMessages(failure));
         String message = "internal error; see the server log";
         return kind == Route.Kind.PROBE
                 ? Response.text(500, message + "\n")

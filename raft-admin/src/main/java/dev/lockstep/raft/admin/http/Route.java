@@ -13,6 +13,8 @@ public record Route(Kind kind, Function<Request, CompletableFuture<Response>> ha
         READ(128),
         /** A POST with credentials, which is logged. */
         CHANGE(64),
+        /** Like a change, but its response is application data and stays out of the log. */
+        DATA(32),
         /** Like a change, but its response occupies a thread. */
         DOWNLOAD(4);
 
@@ -23,7 +25,7 @@ public record Route(Kind kind, Function<Request, CompletableFuture<Response>> ha
         }
 
         boolean needsCredentials() {
-            return this == CHANGE || this == DOWNLOAD;
+            return this == CHANGE || this == DATA || this == DOWNLOAD;
         }
     }
 }

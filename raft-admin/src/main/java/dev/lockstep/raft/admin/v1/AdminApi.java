@@ -7,10 +7,14 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
 import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.admin.api.KeyPageRequest;
+import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.LeadershipResult;
 import dev.lockstep.raft.admin.api.MembersRequest;
+import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
+import dev.lockstep.raft.admin.api.WatchRequest;
 import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
@@ -45,7 +49,11 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/cluster",
                     GroupQueries.PAGE_PATH,
                     GroupQueries.DETAIL_PATH,
-                    NodeReport.PATH);
+                    NodeReport.PATH,
+                    "/v1/coordination",
+                    "/v1/locks",
+                    "/v1/leases",
+                    "/v1/maps");
 
     /** The paths that {@link #post} serves. */
     public static final List<String> POST_PATHS =
@@ -56,7 +64,11 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/resume",
                     "/v1/balance",
                     "/v1/snapshot",
-                    "/v1/backup");
+                    "/v1/backup",
+                    "/v1/leases/revoke",
+                    "/v1/map/get",
+                    "/v1/map/list",
+                    "/v1/map/watch");
 
     private static final int MAX_FAILURES = 50;
     private static final Gson GSON = new GsonBuilder().setStrictness(Strictness.STRICT).create();
@@ -69,6 +81,7 @@ public final class AdminApi implements AutoCloseable {
     private final ClusterSurvey survey;
     private final GroupQueries queries;
     private final GroupOperations operations;
+    private final CoordinationApi coordination;
 
     /** A response, whose body is a {@link Download} or a record to send as JSON. */
     public record Reply(int status, Object body) {}
@@ -92,6 +105,7 @@ public final class AdminApi implements AutoCloseable {
         survey = new ClusterSurvey(host, reports::get, peers, executor);
         queries = new GroupQueries(host, survey);
         operations = new GroupOperations(host, survey);
+        coordination = new CoordinationApi(host, operations, executor);
     }
 
     /** Serves a GET. Failures are replies too. */
@@ -111,6 +125,11 @@ public final class AdminApi implements AutoCloseable {
                         case GroupQueries.DETAIL_PATH ->
                                 queries.detail(query.apply("name"), addressee != null);
                         case NodeReport.PATH -> reports.get();
+                        case "/v1/coordination" ->
+                                CompletableFuture.completedFuture(coordination.groups());
+                        case "/v1/locks" -> coordination.locks(query);
+                        case "/v1/leases" -> coordination.leases(query);
+                        case "/v1/maps" -> coordination.maps(query);
                         default -> throw new IllegalArgumentException("not a GET route: " + path);
                     };
                 });
@@ -131,6 +150,13 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/drain" -> moveLeaders(json, host::drain);
                             case "/v1/resume" -> moveLeaders(json, this::resume);
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
+                            case "/v1/leases/revoke" ->
+                                    coordination.revoke(parse(json, RevokeRequest.class));
+                            case "/v1/map/get" -> coordination.key(parse(json, KeyRequest.class));
+                            case "/v1/map/list" ->
+                                    coordination.keys(parse(json, KeyPageRequest.class));
+                            case "/v1/map/watch" ->
+                                    coordination.watch(parse(json, WatchRequest.class));
                             default ->
                                     throw new IllegalArgumentException("not a POST route: " + path);
                         });
@@ -206,8 +232,14 @@ public final class AdminApi implements AutoCloseable {
         }
     }
 
+    /** Answers the watches that wait for a change, so that they do not delay closing. */
+    public void stop() {
+        coordination.close();
+    }
+
     @Override
     public void close() {
+        stop();
         peers.close();
         executor.shutdown();
     }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.admin.v1;
 
+import static dev.lockstep.raft.admin.v1.Parameters.required;
+
 import dev.lockstep.raft.admin.api.MemberStep;
 import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.MembersRequest;
@@ -175,12 +177,5 @@ final class GroupOperations {
         }
         return new MembershipChange(
                 steps, Objects.requireNonNullElse(request.expectedIndex(), MembershipChange.ANY));
-    }
-
-    private static <T> T required(String field, @Nullable T value) {
-        if (value == null) {
-            throw ApiException.badRequest(field + " is missing");
-        }
-        return value;
     }
 }

@@ -36,8 +36,6 @@ final class GroupQueries {
     static final String PAGE_PATH = "/v1/groups";
     static final String DETAIL_PATH = "/v1/group";
     private static final String STORED = "stored";
-    private static final int DEFAULT_LIMIT = 100;
-    private static final int MAX_LIMIT = 1000;
 
     private final RaftHost host;
     private final ClusterSurvey survey;
@@ -75,8 +73,8 @@ final class GroupQueries {
         Predicate<GroupStatus> inState = inState(state);
         String order = Objects.requireNonNullElse(query.apply("order"), "name");
         Comparator<GroupStatus> ranking = ranking(order);
-        int offset = number("offset", query.apply("offset"), 0, 0, Integer.MAX_VALUE);
-        int limit = number("limit", query.apply("limit"), DEFAULT_LIMIT, 1, MAX_LIMIT);
+        int offset = Parameters.number("offset", query.apply("offset"), 0, 0, Integer.MAX_VALUE);
+        int limit = Parameters.limit(query.apply("limit"));
         String node = query.apply("node");
         if (node != null
                 && !ApiException.validated(() -> NodeId.of(node)).equals(host.identity().node())) {
@@ -229,17 +227,5 @@ final class GroupQueries {
                 || configuration == null
                 || configuration.membership().replicas().stream()
                         .anyMatch(member -> !reachable.contains(member.node()));
-    }
-
-    private static int number(String name, @Nullable String text, int absent, int min, int max) {
-        if (text == null) {
-            return absent;
-        }
-        long value = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
-        if (value < min || value > max) {
-            throw ApiException.badRequest(
-                    name + " must be a number from " + min + " to " + max + ": " + text);
-        }
-        return (int) value;
     }
 }

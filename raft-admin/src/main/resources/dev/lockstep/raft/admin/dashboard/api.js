@@ -1,4 +1,4 @@
-// Reads the admin API. The types list the fields of dev.lockstep.raft.admin.api that the dashboard uses.
+// Calls the admin API. The types list the fields of dev.lockstep.raft.admin.api that the dashboard uses.
 
 /**
  * @typedef {{cluster: string, node: string, groups: number, unavailableGroups: number, failuresTolerated: number,
@@ -23,6 +23,13 @@
  * @typedef {{status: GroupInfo, peers: PeerInfo[]}} GroupDetail
  * @typedef {{node: string, voter: boolean, reachable: boolean, stage: string, match: number, lagEntries: number,
  *   lagMillis: number, caughtUp: boolean}} PeerInfo
+ * @typedef {{kind: string, name: string, capacity: number, holderCount: number, holders: Participant[],
+ *   waiterCount: number, waiters: Participant[]}} Lock
+ * @typedef {{lease: string, client: string, token?: string, permits: number, shared: boolean,
+ *   candidate: string}} Participant
+ * @typedef {{id: string, client: string, ttlMillis: number, revoked: boolean, holding: number, waiting: number}} Lease
+ * @typedef {{key: string, value?: string, encoding?: string, bytes: number, modRevision: string,
+ *   lease?: string}} MapEntry
  */
 
 const TIMEOUT_SECONDS = 8;
@@ -32,13 +39,28 @@ const TIMEOUT_SECONDS = 8;
  * @param {string} route
  * @param {Record<string, string>} [query]
  */
-export async function get(route, query = {}) {
-  const options = { signal: AbortSignal.timeout(TIMEOUT_SECONDS * 1000) };
-  const response = await fetch(`v1/${route}?${new URLSearchParams(query)}`, { ...options, cache: 'no-store' })
-    .catch(cause => {
-      throw new Error(options.signal.aborted ? `no response in ${TIMEOUT_SECONDS} s` : 'connection failed', { cause });
-    });
+export const get = (route, query = {}) => call(`v1/${route}?${new URLSearchParams(query)}`, {});
+
+/**
+ * Sends a request that needs credentials, like `get`. The error's `refused` says that it certainly had no effect.
+ * @param {string} route
+ * @param {object} body
+ * @param {string} token empty if the browser has a client certificate
+ */
+export const post = (route, body, token) => call(`v1/${route}`, {
+  method: 'POST',
+  headers: { 'Content-Type': 'application/json', ...(token ? { Authorization: `Bearer ${token}` } : {}) },
+  body: JSON.stringify(body),
+});
+
+/** @type {(url: string, request: RequestInit) => Promise<any>} */
+async function call(url, request) {
+  const signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000);
+  const response = await fetch(url, { ...request, signal, cache: 'no-store' }).catch(cause => {
+    throw new Error(signal.aborted ? `no response in ${TIMEOUT_SECONDS} s` : 'connection failed', { cause });
+  });
   if (response.ok) return response.json();
   const error = response.headers.get('Content-Type')?.includes('json') ? await response.json() : {};
-  throw new Error(error.message ?? `HTTP status ${response.status}`);
+  throw Object.assign(new Error(error.message ?? `HTTP status ${response.status}`),
+    { status: response.status, refused: error.outcome === 'NOT_DONE' });
 }

@@ -7,6 +7,16 @@
 /** @param {string} id */
 export const byId = id => document.getElementById(id);
 
+/** @param {string} id an input or a select */
+export const valueOf = id => /** @type {HTMLInputElement} */ (byId(id)).value;
+
+/**
+ * Passes the data attributes of each button that is clicked within an element, whose content may be replaced.
+ * @type {(id: string, clicked: (data: DOMStringMap) => void) => void}
+ */
+export const onButton = (id, clicked) =>
+  byId(id).addEventListener('click', ({ target }) => target instanceof HTMLButtonElement && clicked(target.dataset));
+
 /** @type {(namespace: string) => (tag: string, attributes?: Attributes, ...children: Content[]) => Element} */
 const builder = namespace => (tag, attributes = {}, ...children) => {
   const element = document.createElementNS(namespace, tag);

@@ -17,6 +17,13 @@ export const plural = (value, noun) => `${count(value)} ${noun}${value === 1 ? '
 /** @param {string} constant a name such as PRE_CANDIDATE */
 export const words = constant => constant[0] + constant.slice(1).toLowerCase().replaceAll('_', ' ');
 
+/**
+ * Spells out the characters with which a client's text could hide or reorder what is shown.
+ * @param {string} text
+ */
+export const visible = text =>
+  text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, each => `\\u${each.codePointAt(0).toString(16).padStart(4, '0')}`);
+
 /** @param {number} value */
 export function bytes(value) {
   const power = Math.min(4, Math.floor(Math.log2(Math.max(1, value)) / 10));

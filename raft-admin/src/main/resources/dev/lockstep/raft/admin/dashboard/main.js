@@ -1,6 +1,7 @@
 // Polls the node that served the page, and says when the page is no longer current.
 import { get } from './api.js';
 import { addSample, showCharts } from './charts.js';
+import { bindCoordinationControls, refreshCoordination } from './coordination.js';
 import { refreshDetail } from './detail.js';
 import { byId, notice, show } from './dom.js';
 import { showEvents } from './events.js';
@@ -41,7 +42,7 @@ async function refresh() {
   updatedAt = Date.now();
   failure = '';
   showFreshness();
-  await Promise.all([refreshGroups(cluster), refreshDetail()]);
+  await Promise.all([refreshGroups(cluster), refreshDetail(), refreshCoordination()]);
 }
 
 function showFreshness() {
@@ -76,6 +77,7 @@ byId('pause').addEventListener('click', () => {
 addEventListener('hashchange', refreshDetail);
 addEventListener('resize', showCharts);
 bindGroupControls();
+bindCoordinationControls();
 // A request that hangs must not keep old data looking current.
 setInterval(showFreshness, POLL_MILLIS);
 poll();

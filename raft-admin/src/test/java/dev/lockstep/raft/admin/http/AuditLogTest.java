@@ -43,8 +43,14 @@ class AuditLogTest {
     @Test
     void anonymousRefusalsAreLoggedButThrottled() {
         for (int i = 0; i < 1000; i++) {
-            audit.refusedAnonymous("POST /v1/drain", 401);
+            audit.refusedAnonymous("/v1/drain", "POST /v1/drain", 401);
         }
         assertThat(lines.list).hasSizeBetween(1, 100);
+
+        audit.refusedAnonymous(
+                "/v1/leases/revoke", "POST /v1/leases/revoke \u202e" + "x".repeat(10_000), 401);
+        assertThat(lines.list.get(lines.list.size() - 1).getFormattedMessage())
+                .startsWith("n1: POST /v1/leases/revoke \\u202ex")
+                .hasSizeLessThan(1000);
     }
 }

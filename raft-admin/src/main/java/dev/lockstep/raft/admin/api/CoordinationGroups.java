@@ -1,0 +1,10 @@
+package dev.lockstep.raft.admin.api;
+
+import java.util.List;
+
+/**
+ * The coordination groups that are open on one node.
+ *
+ * @param groups their names, sorted
+ */
+public record CoordinationGroups(List<String> groups) {}

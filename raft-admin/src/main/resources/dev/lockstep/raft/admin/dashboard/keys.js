@@ -1,0 +1,97 @@
+// Watches the keys of the selected map. A value is fetched only when the user asks for it.
+import { post } from './api.js';
+import { byId, html, note, notice, onButton, show, table, valueOf } from './dom.js';
+import { UNKNOWN, bytes, visible } from './format.js';
+import { Pager } from './pager.js';
+
+const WAIT_MILLIS = 5000;
+
+const pager = new Pager('keys-pages', restart);
+let map = '';
+let shownKey = '';
+
+/**
+ * The state of the watch. A restart replaces it, so that late responses can be told apart.
+ * @type {{busy?: boolean, denied?: boolean, listed?: {afterRevision: string, history: string}}}
+ */
+let watch = {};
+
+export function bindKeyControls() {
+  byId('token').addEventListener('change', restart);
+  byId('prefix').addEventListener('change', () => selectMap(map));
+  onButton('keys', ({ key }) => {
+    shownKey = key === shownKey ? '' : key;
+    restart();
+  });
+}
+
+/** @param {string} name a map, or the empty string for none */
+export function selectMap(name) {
+  map = name;
+  shownKey = '';
+  byId('map').hidden = !map;
+  show('map-name', `Keys of ${visible(map)}`);
+  show('keys');
+  show('value');
+  pager.reset();
+  restart();
+}
+
+function restart() {
+  watch = {};
+  refreshKeys();
+}
+
+/** Lists the keys, or waits for a change and lists them again. Rejected credentials are not sent again. */
+export async function refreshKeys() {
+  const current = watch;
+  if (!map || current.busy || current.denied) return;
+  current.busy = true;
+  const keys = { prefix: valueOf('prefix'), keysOnly: true };
+  try {
+    if (current.listed) {
+      const { changes, revision } = await call('watch', { ...keys, ...current.listed, waitMillis: WAIT_MILLIS });
+      current.listed.afterRevision = revision;
+      if (changes.length === 0 || current !== watch) return;
+    }
+    const page = await call('list', { ...keys, ...pager.query() });
+    const value = shownKey ? await call('get', { key: shownKey }).then(describeValue, describeFailure) : [];
+    if (current !== watch) return;
+    current.listed = { afterRevision: page.revision, history: page.history };
+    show('keys', describeKeys(page.entries));
+    show('value', ...value);
+    pager.show(page.next);
+  } catch (error) {
+    if (current !== watch) return;
+    current.listed = undefined;
+    current.denied = error.status === 401 || error.status === 403;
+    show('keys', notice('warn', 'Cannot list the keys', error.status === 401 ? 'Enter the admin token above.' : error.message));
+    show('value');
+  } finally {
+    current.busy = false;
+  }
+}
+
+/** @type {(operation: string, request: object) => Promise<any>} */
+const call = (operation, request) =>
+  post(`map/${operation}`, { group: valueOf('coordination-group'), map, ...request }, valueOf('token'));
+
+/** @param {import('./api.js').MapEntry[]} entries */
+function describeKeys(entries) {
+  return table(entries, 'No key matches.', [
+    ['Key', entry => visible(entry.key)],
+    ['Revision', entry => entry.modRevision, 'number'],
+    ['Lease', entry => entry.lease ?? UNKNOWN, 'number'],
+    ['Size', entry => bytes(entry.bytes), 'number'],
+    ['Value', ({ key }) => html('button', { type: 'button', 'data-key': key }, key === shownKey ? 'Hide' : 'Show')],
+  ]);
+}
+
+/** @param {import('./api.js').MapEntry} entry */
+const describeValue = ({ key, value, encoding }) => [
+  note(`Value of ${visible(key)}${encoding === 'base64' ? ', in Base64' : ''}`),
+  html('pre', { class: 'scroll short' }, value.split('\n').map(visible).join('\n')),
+];
+
+/** @param {Error} error */
+const describeFailure = error => [notice('warn', 'Cannot show the value', visible(error.message))];

@@ -1,0 +1,128 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.model.GroupId;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Sends requests about one coordination group to a member that can serve them. */
+final class CoordinationGroup {
+    private static final String DEFAULT_NAME = "coordination";
+
+    /** The option that chooses the group. */
+    static final class Selection {
+        @Option(
+                names = {"-g", "--group"},
+                paramLabel = "GROUP",
+                description = "Default: the only coordination group, or 'coordination'.")
+        @Nullable GroupId named;
+
+        CoordinationGroup open(Connection connection) {
+            Cluster cluster = connection.open();
+            return new CoordinationGroup(
+                    cluster, named != null ? named.name() : defaultName(cluster));
+        }
+    }
+
+    final String name;
+    private final Cluster cluster;
+
+    /** The member that served the last request. */
+    private @Nullable String member;
+
+    private CoordinationGroup(Cluster cluster, String name) {
+        this.cluster = cluster;
+        this.name = name;
+    }
+
+    private static String defaultName(Cluster cluster) {
+        List<String> names = cluster.coordinationGroups();
+        if (names.isEmpty() || names.contains(DEFAULT_NAME)) {
+            return DEFAULT_NAME;
+        }
+        if (names.size() > 1) {
+            throw new CommandException(
+                    Exit.USAGE,
+                    "there are "
+                            + names.size()
+                            + " coordination groups, such as "
+                            + names.get(0)
+                            + "; use --group");
+        }
+        return GroupId.of(names.get(0)).name();
+    }
+
+    /** Sends a GET. The query is a series of {@link #parameter}s. */
+    <T> T get(String path, String query, Class<T> type) {
+        return call(node -> cluster.get(node, path + "?group=" + name + query, type));
+    }
+
+    <T> T query(String path, Object request, Class<T> type) {
+        return call(node -> cluster.query(node, path, request, type));
+    }
+
+    <T> T change(String path, Object request, Class<T> type) {
+        return call(node -> cluster.post(node, path, request, type));
+    }
+
+    /** Encodes a query parameter, or nothing if it has no value. */
+    static String parameter(String name, @Nullable Object value) {
+        return value == null
+                ? ""
+                : "&" + name + "=" + URLEncoder.encode(value.toString(), StandardCharsets.UTF_8);
+    }
+
+    private <T> T call(Function<String, T> request) {
+        return cluster.retrying(
+                () -> {
+                    String last = member;
+                    if (last == null) {
+                        return callAnyMember(request);
+                    }
+                    member = null;
+                    try {
+                        return callMember(last, request);
+                    } catch (CommandException e) {
+                        rethrowIfFinal(e);
+                        return callAnyMember(request);
+                    }
+                });
+    }
+
+    /**
+     * Reports the first failure, unless it only says that a node is down and a later one says more.
+     */
+    private <T> T callAnyMember(Function<String, T> request) {
+        GroupView view = cluster.group(name);
+        CommandException failure = null;
+        for (String node : view.fullReplicas(cluster.contact())) {
+            try {
+                return callMember(node, request);
+            } catch (CommandException e) {
+                rethrowIfFinal(e);
+                if (failure == null
+                        || failure.exit == Exit.UNREACHABLE && e.exit != Exit.UNREACHABLE) {
+                    failure = e;
+                }
+            }
+        }
+        throw Objects.requireNonNull(failure);
+    }
+
+    private <T> T callMember(String node, Function<String, T> request) {
+        T response = request.apply(node);
+        member = node;
+        return response;
+    }
+
+    /** Rethrows a failure unless it had no effect and another member might succeed. */
+    private static void rethrowIfFinal(CommandException e) {
+        if (!e.retryable && !e.unsupported && e.exit != Exit.UNREACHABLE) {
+            throw e;
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package dev.lockstep.raft.cli;
+
+import static dev.lockstep.raft.cli.CoordinationGroup.parameter;
+
+import dev.lockstep.raft.admin.api.LockPage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code locks} commands. */
+@Command(
+        name = "locks",
+        description = "Shows who holds and who waits for locks, semaphores and elections.",
+        synopsisSubcommandLabel = "COMMAND")
+final class LocksCommand {
+    private static final String KINDS = "lock, read-write-lock, semaphore or election";
+
+    private final Connection connection;
+    private final Output output;
+
+    LocksCommand(Connection connection, Output output) {
+        this.connection = connection;
+        this.output = output;
+    }
+
+    @Command(description = "Lists those in use, with their holders.")
+    void list(
+            @Option(names = "--kind", paramLabel = "KIND", description = KINDS + ".")
+                    @Nullable String kind,
+            @Mixin Paging paging,
+            @Mixin CoordinationGroup.Selection selection) {
+        String filter = kindParameter(kind);
+        CoordinationGroup group = selection.open(connection);
+        Paging.Page<LockPage.Lock> locks =
+                paging.fetch(
+                        output,
+                        (after, limit) -> {
+                            LockPage page =
+                                    group.get(
+                                            "/v1/locks",
+                                            filter + Paging.query(after, limit),
+                                            LockPage.class);
+                            return new Paging.Page<>(page.locks(), page.next());
+                        });
+        List<List<?>> rows = new ArrayList<>();
+        for (LockPage.Lock lock : locks.rows()) {
+            LockPage.Participant first = lock.holders().isEmpty() ? null : lock.holders().get(0);
+            String others =
+                    lock.holderCount() > 1 ? " and " + (lock.holderCount() - 1) + " more" : "";
+            rows.add(
+                    List.of(
+                            kind(lock),
+                            lock.name(),
+                            first == null ? "-" : describe(lock, first) + others,
+                            first == null ? "-" : first.lease(),
+                            first == null ? "-" : token(first),
+                            lock.waiterCount()));
+        }
+        output.table(List.of("KIND", "NAME", "HOLDER", "LEASE", "TOKEN", "WAITERS"), rows);
+        output.json(new LockPage(group.name, locks.rows(), locks.next()));
+    }
+
+    @Command(description = "Shows the holders and waiters of one, in queue order.")
+    void show(
+            @Parameters(paramLabel = "NAME", description = "Its name.") String name,
+            @Option(names = "--kind", paramLabel = "KIND", description = KINDS + ".")
+                    @Nullable String kind,
+            @Mixin CoordinationGroup.Selection selection) {
+        String query = kindParameter(kind) + parameter("name", name);
+        LockPage page = selection.open(connection).get("/v1/locks", query, LockPage.class);
+        if (page.locks().isEmpty()) {
+            output.text("'" + name + "' has no holder and no waiter");
+        }
+        for (LockPage.Lock lock : page.locks()) {
+            output.text(
+                    kind(lock)
+                            + " "
+                            + lock.name()
+                            + ": "
+                            + Output.count(lock.holderCount(), "holder")
+                            + ", "
+                            + Output.count(lock.waiterCount(), "waiter"));
+            List<List<?>> rows = new ArrayList<>();
+            lock.holders()
+                    .forEach(
+                            each ->
+                                    rows.add(
+                                            List.of(
+                                                    "holds",
+                                                    describe(lock, each),
+                                                    each.lease(),
+                                                    token(each))));
+            lock.waiters()
+                    .forEach(
+                            each ->
+                                    rows.add(
+                                            List.of(
+                                                    "waits",
+                                                    describe(lock, each),
+                                                    each.lease(),
+                                                    token(each))));
+            output.table(List.of("STATE", "CLIENT", "LEASE", "TOKEN"), rows);
+            int omitted = lock.holderCount() + lock.waiterCount() - rows.size();
+            if (omitted > 0) {
+                output.text("and " + omitted + " more");
+            }
+        }
+        output.json(page);
+    }
+
+    private static String kindParameter(@Nullable String kind) {
+        if (kind != null && !kind.matches("(?i)lock|read[-_]write[-_]lock|semaphore|election")) {
+            throw new CommandException(Exit.USAGE, "--kind must be " + KINDS);
+        }
+        return parameter("kind", kind);
+    }
+
+    private static String kind(LockPage.Lock lock) {
+        return lock.kind().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    private static String token(LockPage.Participant participant) {
+        return Objects.requireNonNullElse(participant.token(), "-");
+    }
+
+    private static String describe(LockPage.Lock lock, LockPage.Participant participant) {
+        return LeasesCommand.client(participant.client())
+                + switch (lock.kind()) {
+                    case "ELECTION" -> " (as " + participant.candidate() + ")";
+                    case "READ_WRITE_LOCK" -> participant.shared() ? " (read)" : " (write)";
+                    case "SEMAPHORE" ->
+                            " (" + participant.permits() + " of " + lock.capacity() + ")";
+                    default -> "";
+                };
+    }
+}

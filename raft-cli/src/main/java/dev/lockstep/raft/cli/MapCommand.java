@@ -1,0 +1,204 @@
+package dev.lockstep.raft.cli;
+
+import dev.lockstep.raft.admin.api.KeyPage;
+import dev.lockstep.raft.admin.api.KeyPageRequest;
+import dev.lockstep.raft.admin.api.KeyRequest;
+import dev.lockstep.raft.admin.api.MapChanges;
+import dev.lockstep.raft.admin.api.MapEntry;
+import dev.lockstep.raft.admin.api.MapPage;
+import dev.lockstep.raft.admin.api.WatchRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code map} commands. */
+@Command(
+        name = "map",
+        description = "Gets, lists and watches the keys of maps.",
+        synopsisSubcommandLabel = "COMMAND")
+final class MapCommand {
+    private static final String PREFIX = "The start of the keys. Default: all keys.";
+    private static final String KEYS_ONLY = "Leave out the values.";
+    private static final int MAX_LISTED_CHARS = 80;
+    private static final int MAX_WAIT_MILLIS = 5_000;
+
+    private final Connection connection;
+    private final Output output;
+
+    MapCommand(Connection connection, Output output) {
+        this.connection = connection;
+        this.output = output;
+    }
+
+    @Command(description = "Prints the value of a key.")
+    void get(
+            @Parameters(paramLabel = "MAP", description = "The map.") String map,
+            @Parameters(paramLabel = "KEY", description = "The key.") String key,
+            @Mixin CoordinationGroup.Selection selection) {
+        CoordinationGroup group = selection.open(connection);
+        MapEntry entry =
+                group.query("/v1/map/get", new KeyRequest(group.name, map, key), MapEntry.class);
+        output.text(value(entry));
+        output.json(entry);
+    }
+
+    @Command(description = "Lists the keys of a map or, without one, the maps.")
+    void list(
+            @Parameters(index = "0", arity = "0..1", paramLabel = "MAP", description = "The map.")
+                    @Nullable String map,
+            @Parameters(index = "1", arity = "0..1", paramLabel = "PREFIX", description = PREFIX)
+                    @Nullable String prefix,
+            @Option(names = "--keys-only", description = KEYS_ONLY) boolean keysOnly,
+            @Mixin Paging paging,
+            @Mixin CoordinationGroup.Selection selection) {
+        CoordinationGroup group = selection.open(connection);
+        if (map == null) {
+            listMaps(group, paging);
+            return;
+        }
+        List<KeyPage> pages = new ArrayList<>();
+        Paging.Page<MapEntry> entries =
+                paging.fetch(
+                        output,
+                        (after, limit) -> {
+                            KeyPage page =
+                                    group.query(
+                                            "/v1/map/list",
+                                            new KeyPageRequest(
+                                                    group.name,
+                                                    map,
+                                                    prefix,
+                                                    after,
+                                                    limit,
+                                                    keysOnly),
+                                            KeyPage.class);
+                            pages.add(page);
+                            return new Paging.Page<>(page.entries(), page.next());
+                        });
+        List<List<?>> rows = new ArrayList<>();
+        for (MapEntry entry : entries.rows()) {
+            rows.add(
+                    List.of(
+                            entry.key(),
+                            entry.modRevision(),
+                            Objects.requireNonNullElse(entry.lease(), "-"),
+                            Output.size(entry.bytes()),
+                            shorten(value(entry))));
+        }
+        output.table(List.of("KEY", "REVISION", "LEASE", "SIZE", keysOnly ? "" : "VALUE"), rows);
+        // A watch from the first page's revision misses no change that a later page lacks.
+        KeyPage first = pages.get(0);
+        output.json(new KeyPage(entries.rows(), first.revision(), first.history(), entries.next()));
+    }
+
+    private void listMaps(CoordinationGroup group, Paging paging) {
+        Paging.Page<MapPage.Summary> maps =
+                paging.fetch(
+                        output,
+                        (after, limit) -> {
+                            MapPage page =
+                                    group.get(
+                                            "/v1/maps", Paging.query(after, limit), MapPage.class);
+                            return new Paging.Page<>(page.maps(), page.next());
+                        });
+        output.table(
+                List.of("MAP", "KEYS"),
+                maps.rows().stream()
+                        .<List<?>>map(each -> List.of(each.name(), each.keys()))
+                        .toList());
+        output.json(new MapPage(group.name, maps.rows(), maps.next()));
+    }
+
+    @Command(description = "Prints every change to the keys of a map, until it is interrupted.")
+    void watch(
+            @Parameters(index = "0", paramLabel = "MAP", description = "The map.") String map,
+            @Parameters(index = "1", arity = "0..1", paramLabel = "PREFIX", description = PREFIX)
+                    @Nullable String prefix,
+            @Option(
+                            names = "--after-revision",
+                            paramLabel = "REVISION",
+                            description = "Default: the current revision.")
+                    @Nullable Long afterRevision,
+            @Option(
+                            names = "--count",
+                            paramLabel = "N",
+                            description = "Exit after this many revisions.")
+                    @Nullable Long count,
+            @Option(names = "--keys-only", description = KEYS_ONLY) boolean keysOnly,
+            @Mixin CoordinationGroup.Selection selection) {
+        long left = Objects.requireNonNullElse(count, Long.MAX_VALUE);
+        if (left < 1) {
+            throw new CommandException(Exit.USAGE, "--count must be at least 1");
+        }
+        CoordinationGroup group = selection.open(connection);
+        int waitMillis =
+                (int) Math.max(1, Math.min(MAX_WAIT_MILLIS, connection.timeout.toMillis() / 2));
+        String revision = afterRevision == null ? null : afterRevision.toString();
+        String history = null;
+        while (!output.isClosed() && !Thread.currentThread().isInterrupted()) {
+            MapChanges batch =
+                    next(
+                            group,
+                            new WatchRequest(
+                                    group.name,
+                                    map,
+                                    prefix,
+                                    revision,
+                                    history,
+                                    waitMillis,
+                                    keysOnly));
+            if (revision == null) {
+                output.warn("watching after revision " + batch.revision());
+            }
+            for (MapChanges.Change change : batch.changes()) {
+                print(change);
+                if (--left == 0) {
+                    return;
+                }
+            }
+            revision = batch.revision();
+            history = batch.history();
+        }
+    }
+
+    private static MapChanges next(CoordinationGroup group, WatchRequest request) {
+        try {
+            return group.query("/v1/map/watch", request, MapChanges.class);
+        } catch (CommandException e) {
+            if (request.afterRevision() == null || !e.retryable && e.exit != Exit.UNREACHABLE) {
+                throw e;
+            }
+            throw new CommandException(
+                    e.exit,
+                    e.getMessage() + ". Resume with --after-revision " + request.afterRevision());
+        }
+    }
+
+    private void print(MapChanges.Change change) {
+        for (MapEntry put : change.puts()) {
+            output.text(
+                    change.revision()
+                            + " put "
+                            + put.key()
+                            + (put.value() == null ? "" : " = " + value(put)));
+        }
+        change.deletes().forEach(key -> output.text(change.revision() + " delete " + key));
+        output.jsonLine(change);
+    }
+
+    private static String value(MapEntry entry) {
+        return ("base64".equals(entry.encoding()) ? "base64:" : "")
+                + Objects.requireNonNullElse(entry.value(), "");
+    }
+
+    private static String shorten(String value) {
+        return value.codePointCount(0, value.length()) <= MAX_LISTED_CHARS
+                ? value
+                : value.substring(0, value.offsetByCodePoints(0, MAX_LISTED_CHARS)) + "...";
+    }
+}

@@ -1,0 +1,352 @@
+package dev.lockstep.raft.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.DistributedMap;
+import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.Lease;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.storage.FileStorage;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Inspects a real coordination group through the admin API. */
+@Tag("slow")
+@Timeout(120)
+class CoordinationCommandsTest {
+    private static final String TOKEN = "a-long-enough-test-token";
+    private static final String HOSTILE = "a&b#%2C+@; \u001b[2J\n\u202e";
+    private static final String ESCAPED = "a&b#%2C+@; \\u001b[2J\\u000a\\u202e";
+    private static final Duration LIMIT = Duration.ofSeconds(30);
+    private static final ConditionFactory SOON = await().atMost(LIMIT);
+
+    private final Map<String, RaftHost> hosts = new TreeMap<>();
+    private final Map<String, Coordination> members = new TreeMap<>();
+    private final Map<String, String> environment =
+            new HashMap<>(Map.of("LOCKSTEPCTL_TOKEN", TOKEN));
+    private final Logger auditLogger =
+            (Logger) LoggerFactory.getLogger("dev.lockstep.raft.admin.audit");
+    private final List<String> audit = new CopyOnWriteArrayList<>();
+    private final AppenderBase<ILoggingEvent> appender =
+            new AppenderBase<>() {
+                @Override
+                protected void append(ILoggingEvent event) {
+                    audit.add(event.getFormattedMessage());
+                }
+            };
+    private Coordination coordination;
+    @TempDir Path directory;
+
+    @BeforeEach
+    void captureAuditLog() {
+        appender.start();
+        auditLogger.setLevel(Level.INFO);
+        auditLogger.addAppender(appender);
+    }
+
+    @AfterEach
+    void stopAll() throws IOException {
+        auditLogger.detachAppender(appender);
+        auditLogger.setLevel(null);
+        members.values().stream()
+                .map(Coordination::closeAsync)
+                .toList()
+                .forEach(CompletableFuture::join);
+        for (RaftHost host : hosts.values()) {
+            host.close();
+        }
+    }
+
+    @Test
+    void locksShowHolderTokenAndWaitersWithoutCredentials() throws IOException {
+        start("n1");
+        environment.remove("LOCKSTEPCTL_TOKEN");
+        FencedLock lock = coordination.lock(HOSTILE);
+        lock.lock();
+        String token = Long.toString(lock.token());
+        try (Coordination other = Coordination.builder().connect(coordination.group())) {
+            var unusedWaiter =
+                    CompletableFuture.runAsync(
+                            other.lock(HOSTILE)::lock, task -> new Thread(task).start());
+            SOON.untilAsserted(
+                    () -> run("locks show", HOSTILE).prints("1 holder, 1 waiter", token, "waits"));
+            assertThat(run("locks list").prints(ESCAPED, token).out()).hasLineCount(2);
+            JsonObject listed =
+                    run("--json locks list")
+                            .json()
+                            .getAsJsonArray("locks")
+                            .get(0)
+                            .getAsJsonObject();
+            assertThat(listed.get("name").getAsString()).isEqualTo(HOSTILE);
+            assertThat(listed.get("holders").toString()).contains("\"token\":\"" + token + "\"");
+            run("leases list").prints("active");
+        }
+        run("locks show absent").prints("no holder");
+        run("locks list --kind door").fails(2, "--kind");
+        run("locks list --after !").fails(3, "previous page");
+    }
+
+    @Test
+    void pagesCoverEveryKindOnce() throws IOException {
+        start("n1");
+        coordination.lock("a").lock();
+        coordination.lock("b\ud800").lock(); // UTF-8 cannot encode this name
+        coordination.lock("c").lock();
+        var unusedLeader = coordination.election("e").campaign("host-1").join();
+        for (int limit = 1; limit <= 4; limit++) {
+            List<String> names = new ArrayList<>();
+            JsonElement next = null;
+            do {
+                JsonObject page =
+                        run("--json locks list --limit "
+                                        + limit
+                                        + (next == null ? "" : " --after " + next.getAsString()))
+                                .json();
+                assertThat(page.getAsJsonArray("locks")).isNotEmpty();
+                page.getAsJsonArray("locks")
+                        .forEach(
+                                each ->
+                                        names.add(
+                                                each.getAsJsonObject().get("name").getAsString()));
+                next = page.get("next");
+            } while (!next.isJsonNull());
+            assertThat(names).containsExactly("a", "b?", "c", "e");
+        }
+        assertThat(run("locks list --kind election").prints("(as host-1)").out()).hasLineCount(2);
+        run("locks list --limit 1").fails(0, "cut off after 1 row");
+    }
+
+    @Test
+    void revocationIsAuthorizedConfirmedAndAudited() throws IOException {
+        start("n1");
+        Lease lease = coordination.lease(Duration.ofHours(1));
+        coordination.map("services").put("api", "up", lease);
+        JsonElement id = run("--json map get services api").json().get("lease");
+        assertThat(id.toString())
+                .as("a string, which jq does not round")
+                .isEqualTo("\"" + lease.id() + "\"");
+        String revoke = "leases revoke " + id.getAsString();
+        audit.clear();
+
+        Run.of(Map.of("LOCKSTEPCTL_ENDPOINTS", endpoint("n1")), revoke + " --yes")
+                .fails(5, "needs credentials");
+        assertThat(audit)
+                .singleElement()
+                .asString()
+                .contains("/v1/leases/revoke", "\"" + lease.id() + "\"", "refused with 401");
+        answering("no\n", revoke).fails(3, "not confirmed");
+        answering("", revoke).fails(3, "--yes");
+        run("leases revoke --yes " + Long.MAX_VALUE).fails(3, "no lease " + Long.MAX_VALUE);
+        run("leases list").prints("active");
+
+        answering("yes\n", revoke).prints("ends after its TTL of 3600s");
+        run("leases list").prints("revoked");
+        assertThat(coordination.map("services").get("api")).isPresent();
+        run(revoke + " --force --yes").prints("has ended");
+        assertThat(coordination.map("services").get("api")).isEmpty();
+        assertThat(audit.get(audit.size() - 1)).contains("by token", "\"force\":true", ": 200 ");
+    }
+
+    @Test
+    void keysNeedCredentialsAndValuesStayOutOfTheLog() throws IOException {
+        start("n1");
+        DistributedMap map = coordination.map("config");
+        map.put("password", "swordfish");
+        map.put("binary", Payload.wrap(new byte[] {(byte) 0xff, 0}));
+        map.put(HOSTILE, "line\nline");
+        for (int i = 0; i < 3; i++) {
+            map.put("large/" + i, "x".repeat(200_000));
+        }
+        run("map get config password").prints("swordfish");
+        run("map get config binary").prints("base64:/wA=");
+        assertThat(run("--json map get config", HOSTILE).json().get("value").getAsString())
+                .isEqualTo("line\nline");
+        assertThat(run("map list config").prints(ESCAPED, "swordfish", "large/2").out())
+                .hasLineCount(7)
+                .hasSizeLessThan(2000);
+        assertThat(run("--json map list config pass --keys-only").out())
+                .contains("password")
+                .doesNotContain("swordfish", "binary");
+        run("map get config", HOSTILE + "?").fails(3, "has no key '" + ESCAPED);
+        run("map get config", "k".repeat(513)).fails(3, "limited to 512");
+        assertThat(String.join("", audit))
+                .contains("password")
+                .doesNotContain("swordfish", "\n", "\u001b", "\u202e");
+
+        environment.remove("LOCKSTEPCTL_TOKEN");
+        for (String command :
+                List.of("get config password", "list config --keys-only", "watch config")) {
+            run("map " + command).fails(5, "needs credentials");
+        }
+    }
+
+    @Test
+    void watchHasNoGapOrDuplicateAcrossResponsesAndMembers() throws IOException {
+        start("n1", "n2", "n3");
+        DistributedMap map = members.get("n2").map("config");
+        long start = map.put("other", "");
+        List<Long> revisions = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            revisions.add(map.put("k/" + i, "x".repeat(100_000)));
+            map.put("other", "");
+        }
+        CompletableFuture<Run> watch =
+                CompletableFuture.supplyAsync(
+                        () -> run("--json map watch config k/ --count 7 --after-revision " + start),
+                        task -> new Thread(task).start());
+        SOON.until(
+                () ->
+                        audit.stream()
+                                        .filter(line -> line.startsWith("n1: POST /v1/map/watch"))
+                                        .count()
+                                >= 2);
+        members.remove("n1");
+        hosts.remove("n1").close();
+        revisions.add(map.put("k/last", ""));
+
+        assertThat(watch.join().prints("k/last").out().lines())
+                .map(
+                        line ->
+                                JsonParser.parseString(line)
+                                        .getAsJsonObject()
+                                        .get("revision")
+                                        .getAsLong())
+                .isEqualTo(revisions);
+        map.delete("k/0");
+        run("map watch config k/ --count 1 --after-revision " + revisions.get(6))
+                .prints(" delete k/0");
+        run("map watch config --after-revision " + Long.MAX_VALUE)
+                .fails(3, "after the current revision");
+    }
+
+    @Test
+    void otherStateMachinesReceiveNoRequest() throws IOException {
+        start("n1");
+        AtomicInteger requests = new AtomicInteger();
+        hosts.get("n1")
+                .open("coordination", List.of(NodeId.of("n1")), new Counting(requests))
+                .awaitReady()
+                .join();
+        for (String command :
+                List.of("locks list", "leases revoke 1 --force --yes", "map get m k")) {
+            run(command + " -g coordination").fails(3, "not a coordination group");
+        }
+        assertThat(requests).hasValue(0);
+        run("locks list").prints("HOLDER");
+        run("locks list -g absent").fails(3, "absent");
+    }
+
+    private void start(String... nodes) throws IOException {
+        List<ServerSocket> sockets = new ArrayList<>();
+        List<String> peers = new ArrayList<>();
+        for (String node : nodes) {
+            ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+            sockets.add(free);
+            peers.add(node + "=127.0.0.1:" + free.getLocalPort());
+        }
+        for (int i = 0; i < nodes.length; i++) {
+            sockets.get(i).close();
+            RaftHost host =
+                    RaftHost.builder()
+                            .cluster("test")
+                            .node(nodes[i])
+                            .peers(String.join(",", peers))
+                            .storage(
+                                    FileStorage.in(directory.resolve(nodes[i]))
+                                            .withSegmentBytes(4 << 20))
+                            .transport(NettyTransport.plaintext())
+                            .extension(AdminServer.builder().token(TOKEN).build())
+                            .start();
+            hosts.put(nodes[i], host);
+            members.put(
+                    nodes[i],
+                    Coordination.builder()
+                            .group("locks")
+                            .leaseTtl(Duration.ofMinutes(5))
+                            .open(host));
+        }
+        coordination = members.get(nodes[0]);
+        environment.put(
+                "LOCKSTEPCTL_ENDPOINTS",
+                String.join(",", hosts.keySet().stream().map(this::endpoint).toList()));
+        run("status --wait").prints("healthy");
+    }
+
+    private String endpoint(String node) {
+        return hosts.get(node).extension(AdminServer.class).url();
+    }
+
+    private Run run(String words, Object... more) {
+        return Run.of(environment, words, more);
+    }
+
+    private Run answering(String input, String words) {
+        InputStream original = System.in;
+        System.setIn(new ByteArrayInputStream(input.getBytes(UTF_8)));
+        try {
+            return run(words);
+        } finally {
+            System.setIn(original);
+        }
+    }
+
+    private record Counting(AtomicInteger requests) implements StateMachine {
+        @Override
+        public Payload apply(Command command) {
+            return query(command.payload());
+        }
+
+        @Override
+        public Payload query(Payload query) {
+            requests.incrementAndGet();
+            return Payload.EMPTY;
+        }
+
+        @Override
+        public SnapshotSource snapshot() {
+            return out -> {};
+        }
+
+        @Override
+        public void restore(DataInputStream in) {}
+    }
+}
