@@ -60,7 +60,8 @@ public interface StateMachine {
      *
      * <p>The host that receives the proposal calls it, or the leader if that host is a witness.
      * <b>It runs on any thread, concurrently with all other methods, so it must not use the
-     * state.</b> It must be fast and must not block.
+     * state.</b> It must be fast and must not block. A {@code NotDone} with the reason {@code
+     * BEHIND} keeps that reason, so that remote clients try again.
      *
      * @param command the payload that {@link #apply} would receive
      */
