@@ -128,6 +128,19 @@ class ClientTlsTest {
                 .hasMessageContaining("not authorized");
     }
 
+    @Test
+    void certificateMustNameTheNodeOrTheDialledHost() throws Exception {
+        TlsOptions wrong = TlsOptions.of(issue("elsewhere", "peer-ca"), clientCa);
+        String seed = cluster.serve("n1", ClientServer.builder().tls(wrong));
+        assertThat(failure(cluster.remote(seeded(seed).tls(billing)).propose(X)))
+                .hasMessageContaining("names neither node n1 nor 127.0.0.1");
+        cluster.servers.get("n1").close();
+
+        TlsOptions right = TlsOptions.of(issue("LOCALHOST", "peer-ca"), clientCa);
+        seed = cluster.serve("n1", ClientServer.builder().tls(right).advertise("localhost:0"));
+        assertThat(failure(cluster.remote(seeded(seed).tls(billing)).propose(X))).isNull();
+    }
+
     /** Writes a certificate, with its key unless the name ends in "-ca". */
     private Path issue(String name, String issuer) throws Exception {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
