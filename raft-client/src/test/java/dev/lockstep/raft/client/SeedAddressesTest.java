@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.client.wire.Address;
 import dev.lockstep.raft.model.Payload;
-import java.security.Security;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +25,10 @@ class SeedAddressesTest {
             Path output = directory.resolve("output");
             Process client =
                     new ProcessBuilder(
-                                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                                    "-Djdk.net.hosts.file=" + Files.createFile(directory.resolve("hosts")),
+                                    Path.of(System.getProperty("java.home"), "bin", "java")
+                                            .toString(),
+                                    "-Djdk.net.hosts.file="
+                                            + Files.createFile(directory.resolve("hosts")),
                                     "-cp",
                                     System.getProperty("java.class.path"),
                                     Client.class.getName(),
@@ -47,11 +49,14 @@ class SeedAddressesTest {
         public static void main(String[] args) throws Exception {
             Security.setProperty("networkaddress.cache.negative.ttl", "0");
             try (RaftClient client = seeded(args[0]).build();
-                    RaftClient impatient = seeded(args[0]).timeout(Duration.ofMillis(200)).build()) {
+                    RaftClient impatient =
+                            seeded(args[0]).timeout(Duration.ofMillis(200)).build()) {
                 CompletableFuture<Payload> write = client.group("g").propose(Payload.of("x"));
-                assertThat(TestCluster.failure(impatient.group("g").read(Payload.EMPTY))).isNotNull();
+                assertThat(TestCluster.failure(impatient.group("g").read(Payload.EMPTY)))
+                        .isNotNull();
                 Path hosts = Path.of(System.getProperty("jdk.net.hosts.file"));
-                Files.writeString(hosts, "127.0.0.2 seed.test\n127.0.0.3 seed.test\n127.0.0.1 seed.test\n");
+                Files.writeString(
+                        hosts, "127.0.0.2 seed.test\n127.0.0.3 seed.test\n127.0.0.1 seed.test\n");
                 write.get();
             }
         }
