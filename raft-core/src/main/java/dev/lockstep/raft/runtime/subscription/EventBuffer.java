@@ -63,7 +63,10 @@ final class EventBuffer {
     }
 
     private synchronized void append(EventBatch batch, long weightBytes) {
-        evictTo(CAPACITY_BYTES - weightBytes);
+        if (sizeBytes + weightBytes > CAPACITY_BYTES) {
+            evicted.limitTo(CAPACITY_BYTES / 8); // the budget allows a full buffer again
+            evictTo(CAPACITY_BYTES - weightBytes);
+        }
         resize(sizeBytes + weightBytes);
         batches.put(batch.index(), batch);
         batch.events().forEach(event -> lastIndexByTopic.put(event.topic(), batch.index()));
@@ -80,7 +83,7 @@ final class EventBuffer {
     synchronized void shrinkTo(long bytes) {
         if (sizeBytes > bytes) {
             evictTo(bytes);
-            evicted.shrinkTo(sizeBytes / 8);
+            evicted.limitTo(sizeBytes / 8);
         }
     }
 
@@ -131,6 +134,7 @@ final class EventBuffer {
      * @throws EventsCompacted if a matching event may be missing
      */
     EventPage read(String prefix, long afterIndex, long appliedIndex) {
+        evicted.track(prefix);
         long throughIndex = Math.max(afterIndex, appliedIndex);
         List<EventBatch> page = new ArrayList<>();
         long pageBytes = 0;

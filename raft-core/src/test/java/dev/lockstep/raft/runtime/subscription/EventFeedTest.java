@@ -80,6 +80,19 @@ class EventFeedTest {
     }
 
     @Test
+    void absentSubscriberSurvivesTheEvictionOfManySiblings() {
+        feed.next("orders/7/limits", 0).cancel(false);
+        Payload data = Payload.wrap(new byte[1024]);
+        for (int i = 1; i <= 20_000; i++) {
+            publish(i, "orders/" + i + "/status", data);
+        }
+        publish(20_001, "orders/7/limits", data);
+        assertThat(page(feed.next("orders/7/limits", 0)).batches()).hasSize(1);
+        assertThatThrownBy(() -> page(feed.next("orders/7/", 0)))
+                .hasCauseInstanceOf(SubscriberTooSlow.class);
+    }
+
+    @Test
     void progressTimerRunsOnlyAfterTheLogAdvances() {
         feed.applied(1);
         var call = feed.next("", 1);

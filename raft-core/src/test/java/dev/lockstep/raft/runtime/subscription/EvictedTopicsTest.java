@@ -1,0 +1,78 @@
+package dev.lockstep.raft.runtime.subscription;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.lockstep.raft.model.EventBatch;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.PublishedEvent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+class EvictedTopicsTest {
+    private final EvictedTopics evicted = new EvictedTopics();
+    private final List<String> topics = new ArrayList<>();
+    private final Random random = new Random(1);
+
+    private void evict(String topic) {
+        topics.add(topic);
+        evicted.add(
+                new EventBatch(topics.size(), List.of(new PublishedEvent(topic, Payload.EMPTY))));
+    }
+
+    private String randomText(int maxLength) {
+        StringBuilder text = new StringBuilder();
+        for (int left = random.nextInt(maxLength + 1); left > 0; left--) {
+            text.append("\0ab\uffff".charAt(random.nextInt(4)));
+        }
+        return text.toString();
+    }
+
+    private int lastIndexOf(String prefix) {
+        int index = topics.size();
+        while (index > 0 && !topics.get(index - 1).startsWith(prefix)) {
+            index--;
+        }
+        return index;
+    }
+
+    @Test
+    void mergingHidesNoEventAndKeepsTrackedPrefixesExact() {
+        evicted.limitTo(0);
+        List<String> tracked = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            tracked.add(randomText(5));
+            evicted.track(tracked.get(i));
+        }
+        for (int i = 0; i < 2000; i++) {
+            evict(randomText(6) + randomText(1));
+            String exact = tracked.get(i % tracked.size());
+            assertThat(evicted.mayMatch(exact, lastIndexOf(exact))).isFalse();
+            for (String prefix : List.of(exact, randomText(5))) {
+                int last = lastIndexOf(prefix);
+                assertThat(last == 0 || evicted.mayMatch(prefix, last - 1)).isTrue();
+            }
+        }
+    }
+
+    @Test
+    void busyTopicsDoNotHideAnUntrackedPrefixBetweenThem() {
+        String parent = "p".repeat(200);
+        for (int i = 0; i < 5000; i++) {
+            evict(parent + (i % 2 == 0 ? "/accounts/" : "/orders/") + random.nextLong());
+        }
+        assertThat(evicted.mayMatch(parent + "/billing/", 0)).isFalse();
+        assertThat(evicted.mayMatch(parent + "/orders/", 4999)).isTrue();
+    }
+
+    @Test
+    void sizeIsBoundedHoweverManyTopicsAndPrefixesThereAre() {
+        evicted.limitTo(8 << 10);
+        for (int i = 0; i < 5000; i++) {
+            evict("t" + random.nextLong());
+            evicted.track("t" + random.nextLong());
+            assertThat(evicted.sizeBytes()).isLessThanOrEqualTo(56 << 10);
+        }
+    }
+}
