@@ -3,10 +3,12 @@ package dev.lockstep.raft.coordination;
 import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
 import dev.lockstep.raft.coordination.client.KeyReaper;
+import dev.lockstep.raft.coordination.client.LatchWaiters;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
 import dev.lockstep.raft.coordination.client.MemberLevels;
 import dev.lockstep.raft.coordination.client.QuotaKeeper;
+import dev.lockstep.raft.coordination.client.TokenWaiters;
 import dev.lockstep.raft.coordination.state.CoordinationMachine;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.Quota;
@@ -50,6 +52,8 @@ public final class Coordination implements AutoCloseable {
     private final Connection connection;
     private final LeaseKeeper keeper;
     private final Permits permits;
+    private final TokenWaiters tokenWaiters;
+    private final LatchWaiters latchWaiters;
     private final @Nullable RaftGroup replica;
     private final @Nullable Quota quota;
     private final Map<QueueLock.Holder, QueueLock.Hold> holds = new ConcurrentHashMap<>();
@@ -66,6 +70,8 @@ public final class Coordination implements AutoCloseable {
         this.replica = replica;
         connection = new Connection(group, builder.clock, builder.workers);
         keeper = new LeaseKeeper(connection);
+        tokenWaiters = new TokenWaiters(connection);
+        latchWaiters = new LatchWaiters(connection);
         permits = new Permits(connection, new Acquisitions(connection, keeper, builder.leaseTtl));
     }
 
@@ -151,6 +157,11 @@ public final class Coordination implements AutoCloseable {
         return new DistributedLong(connection, name);
     }
 
+    /** Returns a countdown latch. */
+    public DistributedCountDownLatch countDownLatch(String name) {
+        return new DistributedCountDownLatch(connection, latchWaiters, name);
+    }
+
     /**
      * Returns a token bucket. Callers share a bucket if all four arguments are equal.
      *
@@ -159,7 +170,7 @@ public final class Coordination implements AutoCloseable {
      * @param period whole milliseconds, from 1 ms to 31 days
      */
     public RateLimiter rateLimiter(String name, int capacity, int refill, Duration period) {
-        return new RateLimiter(connection, name, capacity, refill, period);
+        return new RateLimiter(connection, tokenWaiters, name, capacity, refill, period);
     }
 
     /** Returns an election. */

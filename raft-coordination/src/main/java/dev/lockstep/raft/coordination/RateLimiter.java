@@ -1,29 +1,37 @@
 package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.TokenWaiters;
+import dev.lockstep.raft.coordination.state.BucketFormat.Outcome;
 import dev.lockstep.raft.coordination.state.BucketTable;
 import dev.lockstep.raft.coordination.state.RateLimit;
-import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.EventLoop;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 
 /**
  * A token bucket shared by all clients. It starts full and refills continuously in log time.
  * Thread-safe.
  *
  * <p>Each attempt is one write, which fails with {@link NotDone} or {@link OutcomeUnknown}. Waiting
- * callers are not queued. The number of tokens must be from 1 to the capacity.
+ * callers are served in order, and cost about one write each. The number of tokens must be from 1
+ * to the capacity.
  */
 public final class RateLimiter {
     private final Connection connection;
     private final RateLimit limit;
+    private final TokenWaiters waiters;
 
-    RateLimiter(Connection connection, String name, int capacity, int refill, Duration period) {
+    RateLimiter(
+            Connection connection,
+            TokenWaiters waiters,
+            String name,
+            int capacity,
+            int refill,
+            Duration period) {
+        this.waiters = waiters;
         this.connection = connection;
         this.limit = new RateLimit(name, capacity, refill, RateLimit.checkPeriod(period));
     }
@@ -54,24 +62,24 @@ public final class RateLimiter {
     }
 
     /**
-     * Waits for tokens, and returns false as soon as they cannot refill within the timeout. The
-     * timeout does not cut short an attempt in flight. An interrupt does, and that attempt may
-     * still consume its tokens if it has been sent.
+     * Waits for tokens behind earlier waiters. Returns false at the timeout, or at once if the
+     * tokens could not refill by then even for the first in line. The timeout does not cut short a
+     * write in flight. An interrupt does, and leaves the tokens to other waiters.
      */
     public boolean tryAcquire(int tokens, Duration timeout) throws InterruptedException {
-        long startNanos = connection.clock().nanoTime();
-        while (!Thread.interrupted()) {
-            Decision decision = attemptInterruptibly(tokens);
-            if (decision.granted()) {
-                return true;
-            }
-            long elapsedNanos = connection.clock().nanoTime() - startNanos;
-            if (decision.retryAfter().plusNanos(elapsedNanos).compareTo(timeout) > 0) {
-                return false;
-            }
-            sleep(decision.retryAfter());
+        if (Thread.interrupted()) {
+            throw new InterruptedException();
         }
-        throw new InterruptedException();
+        CompletableFuture<Boolean> taken = waiters.acquire(limit, tokens, timeout);
+        try {
+            return connection.awaitInterruptibly(taken);
+        } catch (InterruptedException e) {
+            if (taken.cancel(false) || taken.isCompletedExceptionally()) {
+                throw e;
+            }
+            Thread.currentThread().interrupt(); // the outcome came first, and must not be lost
+            return taken.join();
+        }
     }
 
     /** Waits for tokens like {@link #tryAcquire(int, Duration)}, without a timeout. */
@@ -81,7 +89,8 @@ public final class RateLimiter {
 
     /** Takes tokens like {@link #tryAcquire(int)}, and also reports the bucket's state. */
     public Decision attempt(int tokens) {
-        return connection.await(submit(tokens));
+        return connection.await(
+                connection.submit(BucketTable.request(limit, tokens), RateLimiter::decode));
     }
 
     /** Takes tokens like {@link #attempt} without blocking. */
@@ -89,37 +98,11 @@ public final class RateLimiter {
         return connection.submitAsync(BucketTable.request(limit, tokens), RateLimiter::decode);
     }
 
-    private CompletableFuture<Decision> submit(int tokens) {
-        return connection.submit(BucketTable.request(limit, tokens), RateLimiter::decode);
-    }
-
-    private Decision attemptInterruptibly(int tokens) throws InterruptedException {
-        CompletableFuture<Decision> decision = submit(tokens);
-        try {
-            return connection.awaitInterruptibly(decision);
-        } catch (InterruptedException e) {
-            decision.cancel(false); // so that it is not sent later
-            throw e;
-        }
-    }
-
     private static Decision decode(Payload response) {
-        return Wire.decode(
-                response,
-                in -> new Decision(in.readInt(), Duration.ofMillis(in.readLong()), in.readLong()));
-    }
-
-    /** Returns early if the client closes, so that the next attempt fails. */
-    private void sleep(Duration time) throws InterruptedException {
-        long nanos = Math.min(TimeUnit.NANOSECONDS.convert(time), TimeUnit.DAYS.toNanos(1));
-        CompletableFuture<Boolean> woken = new CompletableFuture<>();
-        Runnable deregister = connection.onClose(() -> woken.complete(true));
-        EventLoop.Cancellation timer = connection.after(nanos, () -> woken.complete(true));
-        try {
-            connection.awaitInterruptibly(woken);
-        } finally {
-            deregister.run();
-            connection.loop().execute(timer::cancel);
-        }
+        Outcome outcome = Outcome.decode(response);
+        return new Decision(
+                outcome.remaining(),
+                Duration.ofMillis(outcome.waitMillis()),
+                outcome.logTimeMillis());
     }
 }

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.coordination.state;
 
+import dev.lockstep.raft.coordination.state.BucketFormat.Outcome;
+import dev.lockstep.raft.coordination.state.BucketFormat.Refund;
+import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.SnapshotSource;
 import java.io.DataInputStream;
@@ -7,17 +10,25 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /**
  * Holds the token buckets that are not full. A token is {@code periodMillis} units, and each
  * millisecond of log time refills {@code refill} units, so no fraction is ever rounded away.
+ *
+ * <p>A reservation takes tokens that have yet to refill, and so puts the bucket in debt. It is due
+ * when the debt up to it is repaid. Later requests wait for that debt too, which makes them a
+ * queue.
  */
 public final class BucketTable implements Structure {
     static final int ID = 5;
-    private static final int TAKE = 1;
+
+    /** Denies reservations before a bucket's arithmetic could overflow. */
+    private static final long MAX_MISSING_UNITS = Long.MAX_VALUE / 2;
 
     /** Bounds the work that one command does for other buckets. */
     private static final int MAX_EVICTIONS = 1024;
@@ -31,12 +42,17 @@ public final class BucketTable implements Structure {
     /** A bucket, its entries in both indexes, and two copies of its limit. */
     private static final int BUCKET_BYTES = 184;
 
+    /** A map entry with two boxed numbers. */
+    private static final int RESERVATION_BYTES = 88;
+
     private final AtomicLong heapBytes = new AtomicLong();
     private final Map<RateLimit, Bucket> buckets = new ConcurrentSkipListMap<>(ORDER);
     private final TreeSet<Bucket> byFullTime =
             new TreeSet<>(
                     Comparator.comparingLong(Bucket::fullAtMillis)
                             .thenComparing(Bucket::limit, ORDER));
+
+    private final Map<RateLimit, Reservations> reservations = new TreeMap<>(ORDER);
 
     private record Bucket(RateLimit limit, long missingUnits, long atMillis) {
         long fullAtMillis() {
@@ -56,7 +72,7 @@ public final class BucketTable implements Structure {
     public static Payload request(RateLimit limit, int tokens) {
         return Wire.request(
                 ID,
-                TAKE,
+                BucketFormat.TAKE,
                 out -> {
                     limit.write(out);
                     out.writeInt(limit.checkTokens(tokens));
@@ -75,36 +91,99 @@ public final class BucketTable implements Structure {
 
     @Override
     public Operation decode(DataInputStream in) throws IOException {
-        if (in.readByte() != TAKE) {
+        int code = in.readByte();
+        if (code < BucketFormat.TAKE || code > BucketFormat.CANCEL) {
             throw new IllegalArgumentException("unknown rate limiter command");
         }
         RateLimit limit = RateLimit.read(in);
+        if (code == BucketFormat.CANCEL) {
+            long id = in.readLong();
+            return extended(context -> cancel(limit, id, context));
+        }
         int tokens = limit.checkTokens(in.readInt());
-        return Operation.growing(
-                () -> buckets.containsKey(limit) ? 0 : bytesOf(limit),
-                context -> take(limit, tokens, context.command().timestampMillis()));
+        if (code == BucketFormat.TAKE) {
+            return Operation.growing(
+                    () -> growth(limit), context -> take(limit, tokens, 0, context));
+        }
+        long maxWaitMillis = in.readLong();
+        return extended(
+                Operation.growing(
+                        () -> growth(limit) + bytesOf(limit) + RESERVATION_BYTES,
+                        context -> take(limit, tokens, maxWaitMillis, context)));
+    }
+
+    private static Operation extended(Operation operation) {
+        return Operation.requiring(MemberCapabilities.EXTENDED_COORDINATION, operation);
+    }
+
+    private long growth(RateLimit limit) {
+        return buckets.containsKey(limit) ? 0 : bytesOf(limit);
     }
 
     private static long bytesOf(RateLimit limit) {
         return BUCKET_BYTES + 2 * QuotaPool.heapBytes(limit.name());
     }
 
-    private Payload take(RateLimit limit, int tokens, long nowMillis) {
-        Bucket bucket = buckets.get(limit);
-        long missing = bucket == null ? 0 : bucket.missingAt(nowMillis);
+    private Payload take(RateLimit limit, int tokens, long maxWaitMillis, Context context) {
+        long nowMillis = context.command().timestampMillis();
+        long missing = settle(limit, nowMillis);
         long available = limit.capacity() * limit.periodMillis() - missing;
         long cost = tokens * limit.periodMillis();
-        boolean granted = cost <= available;
-        if (granted) {
+        long debt = cost - available;
+        long waitMillis = debt > 0 ? millisToRefill(limit, debt) : 0;
+        long reservation = 0;
+        if (debt <= 0 || (waitMillis <= maxWaitMillis && missing + cost <= MAX_MISSING_UNITS)) {
             store(new Bucket(limit, missing + cost, nowMillis));
+            available -= cost;
+            if (debt > 0) {
+                long id = context.command().position().index();
+                changeReservations(limit, pending -> pending.add(id, cost));
+                reservation = id;
+            }
         }
-        long left = granted ? available - cost : available;
-        return Wire.encode(
-                out -> {
-                    out.writeInt((int) (left / limit.periodMillis()));
-                    out.writeLong(granted ? 0 : millisToRefill(limit, cost - available));
-                    out.writeLong(nowMillis);
-                });
+        int left = (int) (Math.max(0, available) / limit.periodMillis());
+        return new Outcome(left, waitMillis, nowMillis, reservation, debt).encode();
+    }
+
+    private Payload cancel(RateLimit limit, long id, Context context) {
+        long nowMillis = context.command().timestampMillis();
+        long missing = settle(limit, nowMillis);
+        Reservations pending = reservations.get(limit);
+        long units = pending == null ? 0 : pending.unitsOf(id);
+        if (units > 0) {
+            changeReservations(limit, changed -> changed.remove(id));
+            store(new Bucket(limit, missing - units, nowMillis));
+            context.events().publish(BucketFormat.topic(limit), new Refund(id, units).encode());
+        }
+        return Payload.EMPTY;
+    }
+
+    /**
+     * Returns the missing units, and forgets the reservations that are due. Those cannot be
+     * refunded: the tokens after them may be in use, so the rate could be exceeded.
+     */
+    private long settle(RateLimit limit, long nowMillis) {
+        Bucket bucket = buckets.get(limit);
+        long missing = bucket == null ? 0 : bucket.missingAt(nowMillis);
+        if (reservations.containsKey(limit)) {
+            long debt = missing - limit.capacity() * limit.periodMillis();
+            changeReservations(limit, pending -> pending.dropDue(debt));
+        }
+        return missing;
+    }
+
+    private void changeReservations(RateLimit limit, Consumer<Reservations> change) {
+        Reservations pending = reservations.computeIfAbsent(limit, unused -> new Reservations());
+        long beforeBytes = bytesOf(limit, pending);
+        change.accept(pending);
+        heapBytes.addAndGet(bytesOf(limit, pending) - beforeBytes);
+        if (pending.size() == 0) {
+            reservations.remove(limit);
+        }
+    }
+
+    private static long bytesOf(RateLimit limit, Reservations pending) {
+        return pending.size() == 0 ? 0 : bytesOf(limit) + (long) RESERVATION_BYTES * pending.size();
     }
 
     private static long millisToRefill(RateLimit limit, long units) {
@@ -130,6 +209,7 @@ public final class BucketTable implements Structure {
             if (first.fullAtMillis() > nowMillis) {
                 return;
             }
+            settle(first.limit(), nowMillis);
             byFullTime.remove(first);
             buckets.remove(first.limit());
             heapBytes.addAndGet(-bytesOf(first.limit()));
@@ -158,9 +238,33 @@ public final class BucketTable implements Structure {
     public void restore(DataInputStream in) throws IOException {
         buckets.clear();
         byFullTime.clear();
+        reservations.clear();
         heapBytes.set(0);
         for (int left = in.readInt(); left > 0; left--) {
             store(new Bucket(RateLimit.read(in), in.readLong(), in.readLong()));
+        }
+    }
+
+    @Override
+    public SnapshotSource snapshotExtension() {
+        Map<RateLimit, Wire.Writer> copy = new TreeMap<>(ORDER);
+        reservations.forEach((limit, pending) -> copy.put(limit, pending.snapshot()));
+        return out -> {
+            out.writeInt(copy.size());
+            for (Map.Entry<RateLimit, Wire.Writer> entry : copy.entrySet()) {
+                entry.getKey().write(out);
+                entry.getValue().write(out);
+            }
+        };
+    }
+
+    @Override
+    public void restoreExtension(DataInputStream in) throws IOException {
+        for (int left = in.readInt(); left > 0; left--) {
+            RateLimit limit = RateLimit.read(in);
+            Reservations pending = Reservations.read(in);
+            reservations.put(limit, pending);
+            heapBytes.addAndGet(bytesOf(limit, pending));
         }
     }
 }

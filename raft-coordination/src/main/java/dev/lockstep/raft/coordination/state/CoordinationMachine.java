@@ -50,6 +50,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
         structures.put(MapFormat.ID, maps);
         structures.put(CounterTable.ID, new CounterTable());
         structures.put(BucketTable.ID, buckets);
+        structures.put(LatchTable.ID, new LatchTable());
         structures.put(InspectionFormat.ID, new Inspection(leases, permits));
         structures.put(LeaseOwners.ID, new LeaseOwners(in -> structure(in).decode(in)));
     }
@@ -96,6 +97,8 @@ public final class CoordinationMachine implements PublishingStateMachine {
                     operation == PermitTable.RELEASE || operation == PermitTable.DOWNGRADE;
             case MapFormat.ID -> operation == MapFormat.EXPIRE;
             case InspectionFormat.ID -> true;
+            case BucketTable.ID -> operation == BucketFormat.CANCEL;
+            case LatchTable.ID -> operation == LatchTable.COUNT_DOWN;
             default -> command.byteAt(0) == Quota.ID;
         };
     }

@@ -31,7 +31,7 @@ public record RateLimit(String name, int capacity, int refill, long periodMillis
         return period.toMillis();
     }
 
-    int checkTokens(int tokens) {
+    public int checkTokens(int tokens) {
         return checkRange("tokens", tokens, capacity);
     }
 

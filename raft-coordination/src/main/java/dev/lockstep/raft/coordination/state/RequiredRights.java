@@ -44,7 +44,22 @@ public final class RequiredRights {
                                         CounterTable.COMPARE_AND_SET)
                                 ? named(true, in)
                                 : null;
-                case BucketTable.ID -> operation == 1 ? named(true, in) : null;
+                case BucketTable.ID ->
+                        isOneOf(
+                                        operation,
+                                        BucketFormat.TAKE,
+                                        BucketFormat.RESERVE,
+                                        BucketFormat.CANCEL)
+                                ? named(true, in)
+                                : null;
+                case LatchTable.ID ->
+                        isOneOf(
+                                        operation,
+                                        LatchTable.TRY_SET,
+                                        LatchTable.COUNT_DOWN,
+                                        LatchTable.OBSERVE)
+                                ? named(true, in)
+                                : null;
                 case InspectionFormat.ID ->
                         operation == InspectionFormat.REVOKE ? List.of(Right.REVOCATION) : null;
                 default -> null;
@@ -115,6 +130,7 @@ public final class RequiredRights {
                                 ? List.of(Right.keys(false, in.readUTF(), in.readUTF()))
                                 : null;
                 case CounterTable.ID -> operation == CounterTable.GET ? named(false, in) : null;
+                case LatchTable.ID -> operation == LatchTable.GET ? named(false, in) : null;
                 case InspectionFormat.ID ->
                         operation >= InspectionFormat.LOCKS && operation <= InspectionFormat.MAPS
                                 ? List.of(Right.INSPECTION)
@@ -152,6 +168,7 @@ public final class RequiredRights {
         String name = prefix.substring(start.end(), end);
         return switch (start.group(1)) {
             case "m" -> Right.keys(false, name, prefix.substring(end));
+            case "b", "c" -> Right.names(false, name);
             case "e" -> ofQueue(false, name);
             default -> null;
         };

@@ -143,14 +143,20 @@ public final class CoordinationSimulation implements AutoCloseable {
     public void assertStateBecomesEmpty() {
         clients.forEach(client -> client.process.kill());
         pass(LEASE_TTL.multipliedBy(3));
+        CoordinationMachine machine = inspectReplica();
+        CoordinationMachine empty = new CoordinationMachine();
+        empty.features().setAppliedLevel(machine.features().appliedLevel());
+        assertThat(snapshotBytes(machine)).as("bytes of state").isEqualTo(snapshotBytes(empty));
+    }
+
+    /** Restarts a node, and returns its state machine once it has caught up. Call it last. */
+    public CoordinationMachine inspectReplica() {
         CoordinationMachine machine = new CoordinationMachine();
         SimulatedNode node = nodes.get(0);
         node.kill();
         node.start(host -> host.open("coordination", machine));
         await("the inspected replica is ready", node.group.awaitReady()::isDone);
-        CoordinationMachine empty = new CoordinationMachine();
-        empty.features().setAppliedLevel(machine.features().appliedLevel());
-        assertThat(snapshotBytes(machine)).as("bytes of state").isEqualTo(snapshotBytes(empty));
+        return machine;
     }
 
     private static int snapshotBytes(StateMachine machine) {

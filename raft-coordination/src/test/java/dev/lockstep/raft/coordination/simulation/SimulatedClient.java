@@ -58,6 +58,13 @@ public final class SimulatedClient {
         return future.join();
     }
 
+    /** Stops the process while time advances. For the test's own thread. */
+    public void pauseFor(Duration duration) {
+        process.pause();
+        simulation.pass(duration);
+        process.resume();
+    }
+
     /** Blocks a spawned thread. */
     public void sleep(Duration duration) {
         SimulatedThread thread = SimulatedThread.current();

@@ -37,6 +37,11 @@ class RequiredRightsTest {
         command(CounterTable.set("a", 1), USE);
         command(CounterTable.compareAndSet("a", 1, 2), USE);
         command(BucketTable.request(new RateLimit("a", 1, 1, 1), 1), USE);
+        command(BucketFormat.reserve(new RateLimit("a", 1, 1, 1), 1, 1), USE);
+        command(BucketFormat.cancel(new RateLimit("a", 1, 1, 1), 1), USE);
+        command(LatchTable.trySet("a", 1), USE);
+        command(LatchTable.countDown("a"), USE);
+        command(LatchTable.observe("a"), USE);
         command(InspectionFormat.revoke(1), Right.REVOCATION);
         command(
                 MapFormat.commit(
@@ -76,6 +81,7 @@ class RequiredRightsTest {
         query(PermitTable.grants(0));
         query(MapFormat.get("m", "k"), Right.keys(false, "m", "k"));
         query(MapFormat.pageQuery("m", "p", "after", 1), Right.keys(false, "m", "p"));
+        query(LatchTable.get("a"), OBSERVE);
         query(CounterTable.get("a"), OBSERVE);
         query(InspectionFormat.locks(InspectionFormat.kindOf("l"), "", 1), Right.INSPECTION);
         query(InspectionFormat.lock(InspectionFormat.kindOf("l"), "a"), Right.INSPECTION);
@@ -100,6 +106,9 @@ class RequiredRightsTest {
                 .isEqualTo(Right.keys(false, "a/1", "k\n"));
         assertThat(RequiredRights.ofTopics(PermitTable.electionTopic("ea"))).isEqualTo(OBSERVE);
         assertThat(RequiredRights.ofTopics(PermitTable.grantTopic(12))).isEqualTo(OWN);
+        assertThat(RequiredRights.ofTopics(LatchTable.topic("a"))).isEqualTo(OBSERVE);
+        assertThat(RequiredRights.ofTopics(BucketFormat.topic(new RateLimit("a", 1, 1, 1))))
+                .isEqualTo(OBSERVE);
         for (String prefix :
                 List.of("", "m", "m/", "m/1", "m/3/ab", "m/0/", "m/01/a", "l/", "l/1", "x/1/a")) {
             assertThat(RequiredRights.ofTopics(prefix)).as(prefix).isNull();

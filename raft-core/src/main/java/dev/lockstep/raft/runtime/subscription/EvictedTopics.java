@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * <p>It divides all strings into ranges, each with the last evicted index of its topics. A topic
  * starts in a range of its own. To stay small the summary merges the most similar neighbors, which
  * can cause false positives but no false negatives. It never merges across the ends of a recently
- * requested prefix, so the answer for such a prefix stays exact however many other topics there are.
+ * requested prefix, so the answer for such a prefix stays exact however many other topics there
+ * are.
  */
 final class EvictedTopics {
     private static final long MAX_BYTES = 1 << 20;
