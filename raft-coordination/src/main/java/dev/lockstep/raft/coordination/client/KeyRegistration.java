@@ -8,6 +8,7 @@ import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.model.EventsCompacted;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.Payload;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -71,7 +72,8 @@ public final class KeyRegistration implements Registration {
             Connection connection, LeaseKeeper keeper, String map, Write.Put put, Duration ttl) {
         MapFormat.checkKey(put.key());
         MapFormat.checkValue(put.value());
-        KeptLease lease = connection.await(keeper.grant(LeaseTable.checkTtl(ttl)));
+        KeptLease lease =
+                connection.await(keeper.grant(LeaseTable.checkTtl(ttl), new CompletableFuture<>()));
         try {
             Payload command = MapFormat.commit(map, Transaction.of(put.withLease(lease.id())));
             connection.await(connection.submit(command, MapFormat::result));
@@ -152,8 +154,8 @@ public final class KeyRegistration implements Registration {
         if (replaced && owner != null) {
             LOG.warn(
                     "Another writer has replaced the registered key '{}' in map {}. The registration writes it again once it is deleted",
-                    key,
-                    map);
+                    LogText.escape(key),
+                    LogText.escape(map));
         }
         owner = bound ? lease : null;
         if (replaced || (bound && entry != null && entry.value().equals(value))) {
@@ -211,9 +213,9 @@ public final class KeyRegistration implements Registration {
             warned = true;
             LOG.warn(
                     "Cannot write the registered key '{}' in map {}; retrying: {}",
-                    key,
-                    map,
-                    failure.toString());
+                    LogText.escape(key),
+                    LogText.escape(map),
+                    LogText.escape(failure));
         }
         connection.after(
                 delayNanos,
@@ -229,7 +231,10 @@ public final class KeyRegistration implements Registration {
     }
 
     private void revocationFailed(Throwable failure) {
-        LOG.debug("A lease of the key '{}' could not be revoked and will expire", key, failure);
+        LOG.debug(
+                "A lease of the key '{}' could not be revoked and will expire",
+                LogText.escape(key),
+                failure);
     }
 
     @Override
