@@ -48,13 +48,17 @@ final class CoordinationCluster implements AutoCloseable {
     /** Starts hosts, and waits until each has a leader and has caught up. */
     void start(Version version, String... nodes) throws IOException, InterruptedException {
         for (String node : nodes) {
-            hosts.put(node, launch(version, node, CoordinationHost.class, configure(node)));
+            startWithoutWaiting(version, node);
         }
         for (String node : nodes) {
             hosts.get(node).awaitReply();
             Await.until(
                     () -> node + " is not ready", () -> get(node, "/ready").statusCode() == 200);
         }
+    }
+
+    void startWithoutWaiting(Version version, String node) throws IOException {
+        hosts.put(node, launch(version, node, CoordinationHost.class, configure(node)));
     }
 
     void kill(String... nodes) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class CoordinationUpgradeIT {
     private static final String[] NODES = {"n1", "n2", "n3"};
     private static final List<String> NEW_FEATURES =
-            List.of("read-write-lock", "ttl", "lock-condition", "delete-prefix");
+            List.of("read-write-lock", "ttl", "lock-condition", "delete-prefix", "latch");
 
     /** The downgrade of a write lock that nobody holds. */
     private static final String NEW_COMMAND = "0206" + "00".repeat(16);
@@ -95,6 +95,14 @@ class CoordinationUpgradeIT {
         }
         assertThat(cluster.host("n2").ask(NEW_COMMAND)).isEqualTo("done");
         cluster.snapshot();
+
+        // A rollback halts only that replica, and only until it is upgraded again.
+        cluster.startWithoutWaiting(released, "n3");
+        Await.until(
+                () -> "n3 did not ask for an upgrade:\n" + cluster.host("n3").output(),
+                () -> cluster.host("n3").output().contains("upgrade this host"));
+        assertThat(features.ask("put")).isEqualTo("done");
+        cluster.kill("n3");
         cluster.start(current, "n3");
         cluster.lockstep("transfer", "n3", "--all-groups");
         assertUnchanged(oldClient, newClient);

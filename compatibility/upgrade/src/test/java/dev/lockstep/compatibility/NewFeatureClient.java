@@ -56,6 +56,7 @@ final class NewFeatureClient {
                                             .withTtl(Duration.ofHours(1))));
             case "lock-condition" -> map.commit(Transaction.when(Compare.lockHeld("new", 1)));
             case "delete-prefix" -> map.commit(Transaction.of(Write.deletePrefix("p")));
+            case "latch" -> coordination.countDownLatch("new").trySetCount(1);
             case "put" -> map.put("plain", "value");
             default -> throw new IllegalArgumentException("unknown feature " + feature);
         }

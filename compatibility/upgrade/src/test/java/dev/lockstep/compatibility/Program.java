@@ -71,7 +71,7 @@ final class Program implements AutoCloseable {
                 });
     }
 
-    private String output() {
+    String output() {
         try {
             return new String(Files.readAllBytes(output), UTF_8);
         } catch (IOException e) {

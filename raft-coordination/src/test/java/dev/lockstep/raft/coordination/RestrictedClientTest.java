@@ -103,6 +103,12 @@ class RestrictedClientTest {
         assertThat(elected.join()).asString().contains("member");
         assertThat(reader.lock("a").isLocked()).isFalse();
         assertThat(reader.atomicLong("a").get()).isZero();
+        member.countDownLatch("l").trySetCount(1);
+        CompletableFuture<Void> open = reader.countDownLatch("l").awaitAsync();
+        assertDenied(() -> reader.countDownLatch("l").countDown());
+        assertThat(open).isNotDone();
+        member.countDownLatch("l").countDown();
+        open.join();
         assertDenied(() -> map.put("k", "v"));
         assertDenied(() -> reader.lease(TTL));
         assertDenied(() -> reader.lock("a").lock());
@@ -173,6 +179,10 @@ class RestrictedClientTest {
         assertThat(member.lock("o/a").isLocked()).isFalse();
         assertDenied(() -> orders.lock("b").lock());
         assertDenied(() -> orders.atomicLong("b").get());
+
+        assertThat(orders.rateLimiter("o/r", 1, 1, TTL).tryAcquire()).isTrue();
+        assertDenied(() -> orders.rateLimiter("b", 1, 1, TTL).tryAcquire());
+        opened.push(orders.map("m").register("o/instance", "address", TTL));
 
         Lease own = orders.lease(TTL);
         orders.map("m").put("o/1", "v", own);
