@@ -250,3 +250,16 @@ tests:
             exp_annotations:
               summary: The core loop of n2 stalled
               description: The node's log has the stack.
+
+  - interval: 1m
+    input_series:
+      - {series: 'lockstep_leases_lost_total{node="n1"}', values: 1x20}
+      - {series: 'lockstep_leases_lost_total{node="n2"}', values: _x15 1x5}
+    alert_rule_test:
+      - alertname: LockstepLeaseLost
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: n2 lost a lease, with its locks and keys
+              description: Look for an outage, a long pause of the process or a revocation.

@@ -153,3 +153,12 @@ groups:
         annotations:
           summary: The {{ $labels.loop }} loop of {{ $labels.node }} stalled
           description: The node's log has the stack.
+
+      - alert: LockstepLeaseLost
+        expr: |
+          increase(lockstep_leases_lost_total[10m]) > 0
+          or (lockstep_leases_lost_total unless last_over_time(lockstep_leases_lost_total[1h] offset 10m))
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} lost a lease, with its locks and keys"
+          description: Look for an outage, a long pause of the process or a revocation.

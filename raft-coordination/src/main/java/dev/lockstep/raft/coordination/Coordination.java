@@ -2,10 +2,13 @@ package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.ConnectionMonitor;
+import dev.lockstep.raft.coordination.client.CoordinationMetrics;
 import dev.lockstep.raft.coordination.client.KeyReaper;
 import dev.lockstep.raft.coordination.client.LatchWaiters;
 import dev.lockstep.raft.coordination.client.LeaseKeeper;
 import dev.lockstep.raft.coordination.client.LeaseReaper;
+import dev.lockstep.raft.coordination.client.LeaseReporter;
 import dev.lockstep.raft.coordination.client.MemberLevels;
 import dev.lockstep.raft.coordination.client.QuotaKeeper;
 import dev.lockstep.raft.coordination.client.TokenWaiters;
@@ -19,6 +22,7 @@ import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.Workers;
 import java.time.Duration;
 import java.util.Map;
@@ -26,6 +30,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +57,8 @@ public final class Coordination implements AutoCloseable {
     private final Connection connection;
     private final LeaseKeeper keeper;
     private final Permits permits;
+    private final CoordinationMetrics metrics;
+    private final ConnectionMonitor<ConnectionState> monitor;
     private final TokenWaiters tokenWaiters;
     private final LatchWaiters latchWaiters;
     private final @Nullable RaftGroup replica;
@@ -64,15 +71,32 @@ public final class Coordination implements AutoCloseable {
             Builder builder,
             GroupClient group,
             @Nullable RaftGroup replica,
-            @Nullable Quota quota) {
+            @Nullable Quota quota,
+            @Nullable RaftHost host) {
         this.quota = quota;
         this.group = group;
         this.replica = replica;
         connection = new Connection(group, builder.clock, builder.workers);
-        keeper = new LeaseKeeper(connection);
+        metrics = new CoordinationMetrics(connection, builder.metricsOn(host));
+        monitor =
+                new ConnectionMonitor<>(
+                        connection,
+                        builder.workers,
+                        builder.staleAfter,
+                        new ConnectionMonitor.States<>(
+                                ConnectionState.CONNECTED,
+                                ConnectionState.SUSPENDED,
+                                ConnectionState.CLOSED));
+        keeper =
+                new LeaseKeeper(
+                        connection, new LeaseReporter(connection, builder.nameOn(host), metrics));
         tokenWaiters = new TokenWaiters(connection);
         latchWaiters = new LatchWaiters(connection);
-        permits = new Permits(connection, new Acquisitions(connection, keeper, builder.leaseTtl));
+        permits =
+                new Permits(
+                        connection,
+                        new Acquisitions(connection, keeper, builder.leaseTtl),
+                        metrics);
     }
 
     /** Calls {@link Builder#open} with the default settings. */
@@ -93,6 +117,27 @@ public final class Coordination implements AutoCloseable {
     /** Returns the underlying group. */
     public GroupClient group() {
         return group;
+    }
+
+    /** Returns an operator's view of the group's locks, leases and maps. */
+    public Inspector inspector() {
+        return Inspector.of(group);
+    }
+
+    /**
+     * Tells a listener the connection's state once it is known, and then each change. Listeners
+     * share a thread of their own. While it has any, the client makes five linearizable reads per
+     * {@link Builder#staleAfter}. Adding a listener twice has no effect.
+     *
+     * @throws RaftException if this client is closed
+     */
+    public void addConnectionListener(Consumer<ConnectionState> listener) {
+        monitor.add(Objects.requireNonNull(listener, "listener"));
+    }
+
+    /** Removes a listener. A notification in progress may still reach it. */
+    public void removeConnectionListener(Consumer<ConnectionState> listener) {
+        monitor.remove(listener);
     }
 
     /**
@@ -237,6 +282,9 @@ public final class Coordination implements AutoCloseable {
     public static final class Builder {
         private String group = DEFAULT_GROUP;
         private Duration leaseTtl = Duration.ofSeconds(10);
+        private Duration staleAfter = Duration.ofSeconds(5);
+        private @Nullable String clientName;
+        private @Nullable RaftMetrics metrics;
         private Clock clock = Clock.SYSTEM;
         private @Nullable Workers workers;
 
@@ -257,6 +305,39 @@ public final class Coordination implements AutoCloseable {
             return this;
         }
 
+        /**
+         * Sets the name that operators see beside this client's leases and locks: up to 200
+         * characters. It costs one command and about 1 KB of the group's state per lease, which an
+         * empty name avoids. Default: a member's node ID, otherwise {@code pid@host}.
+         */
+        public Builder clientName(String name) {
+            clientName = name.isEmpty() ? name : Wire.checkName(name);
+            return this;
+        }
+
+        /**
+         * Sets how far watches and observers may lag before connection listeners hear {@link
+         * ConnectionState#SUSPENDED}: 100 ms to 1 day. Default: 5 s.
+         */
+        public Builder staleAfter(Duration limit) {
+            if (limit.compareTo(Duration.ofMillis(100)) < 0
+                    || limit.compareTo(Duration.ofDays(1)) > 0) {
+                throw new IllegalArgumentException(
+                        "staleAfter must be between 100 ms and 1 day: " + limit);
+            }
+            staleAfter = limit;
+            return this;
+        }
+
+        /**
+         * Sets the receiver of lock waits and lost leases. Default: the host's metrics on a member,
+         * otherwise none.
+         */
+        public Builder metrics(RaftMetrics metrics) {
+            this.metrics = Objects.requireNonNull(metrics, "metrics");
+            return this;
+        }
+
         /** Sets the clock, for simulation. */
         public Builder clock(Clock clock) {
             this.clock = Objects.requireNonNull(clock, "clock");
@@ -272,20 +353,35 @@ public final class Coordination implements AutoCloseable {
         /** Opens the host's replica with {@link RaftHost#open}, without waiting for a leader. */
         public Coordination open(RaftHost host) {
             CoordinationMachine machine = machineFor(host);
-            return member(host.open(group, machine), machine);
+            return member(host, host.open(group, machine), machine);
         }
 
         /** Adds the host to an existing group with {@link RaftHost#join}. */
         public Coordination join(RaftHost host) {
             CoordinationMachine machine = machineFor(host);
-            return member(host.join(group, machine), machine);
+            return member(host, host.join(group, machine), machine);
         }
 
         /**
          * Uses a local or remote group that its members have opened. Closing leaves the group open.
          */
         public Coordination connect(GroupClient client) {
-            return new Coordination(this, Objects.requireNonNull(client, "client"), null, null);
+            return new Coordination(
+                    this, Objects.requireNonNull(client, "client"), null, null, null);
+        }
+
+        private String nameOn(@Nullable RaftHost host) {
+            if (clientName != null) {
+                return clientName;
+            }
+            return host == null ? ProcessName.VALUE : host.identity().node().value();
+        }
+
+        private RaftMetrics metricsOn(@Nullable RaftHost host) {
+            if (metrics != null) {
+                return metrics;
+            }
+            return host == null ? RaftMetrics.NONE : host.metrics();
         }
 
         private static CoordinationMachine machineFor(RaftHost host) {
@@ -295,8 +391,11 @@ public final class Coordination implements AutoCloseable {
             return machine;
         }
 
-        Coordination member(RaftGroup replica, CoordinationMachine machine) {
-            Coordination coordination = new Coordination(this, replica, replica, machine.quota());
+        Coordination member(RaftHost host, RaftGroup replica, CoordinationMachine machine) {
+            Coordination coordination =
+                    new Coordination(this, replica, replica, machine.quota(), host);
+            machine.leases()
+                    .onExpiry(term -> coordination.metrics.leaseExpired(replica.status(), term));
             Connection connection = coordination.connection;
             MemberLevels levels = new MemberLevels(connection, replica);
             machine.features().watch(levels);

@@ -3,6 +3,7 @@ package dev.lockstep.raft.coordination;
 import dev.lockstep.raft.coordination.client.Acquisition;
 import dev.lockstep.raft.coordination.client.Acquisitions;
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.client.CoordinationMetrics;
 import dev.lockstep.raft.coordination.state.PermitRequest;
 import dev.lockstep.raft.coordination.state.PermitTable;
 import dev.lockstep.raft.coordination.state.QueueStatus;
@@ -16,14 +17,18 @@ import org.jspecify.annotations.Nullable;
 final class Permits {
     private final Connection connection;
     private final Acquisitions acquisitions;
+    private final CoordinationMetrics metrics;
 
-    Permits(Connection connection, Acquisitions acquisitions) {
+    Permits(Connection connection, Acquisitions acquisitions, CoordinationMetrics metrics) {
+        this.metrics = metrics;
         this.connection = connection;
         this.acquisitions = acquisitions;
     }
 
     Handle start(PermitRequest request, @Nullable Duration timeout) {
-        return new Handle(acquisitions.start(request, timeout));
+        Acquisition acquisition = acquisitions.start(request, timeout);
+        metrics.measure(acquisition);
+        return new Handle(acquisition);
     }
 
     CompletableFuture<Permit> acquireAsync(PermitRequest request) {

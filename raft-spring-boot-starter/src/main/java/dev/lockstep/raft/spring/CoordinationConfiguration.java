@@ -1,10 +1,13 @@
 package dev.lockstep.raft.spring;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.metrics.micrometer.MicrometerMetrics;
 import dev.lockstep.raft.node.RaftHost;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.Optional;
 import net.javacrumbs.shedlock.core.LockProvider;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -23,14 +26,25 @@ final class CoordinationConfiguration {
     @Lazy(false)
     @ConditionalOnMissingBean
     Coordination lockstepCoordination(
-            Environment environment, Optional<RaftHost> host, RaftGroups groups) {
+            Environment environment,
+            Optional<RaftHost> host,
+            RaftGroups groups,
+            ObjectProvider<MeterRegistry> registries) {
         Binder binder = Binder.get(environment);
         String group =
                 binder.bind("lockstep.coordination.group", String.class)
                         .orElse(Coordination.DEFAULT_GROUP);
         Coordination.Builder builder = Coordination.builder().group(group);
         binder.bind("lockstep.coordination.lease-ttl", Duration.class).ifBound(builder::leaseTtl);
+        binder.bind("lockstep.coordination.client-name", String.class).ifBound(builder::clientName);
+        binder.bind("lockstep.coordination.stale-after", Duration.class)
+                .ifBound(builder::staleAfter);
         if (host.isEmpty()) {
+            registries.ifUnique(
+                    registry ->
+                            builder.metrics(
+                                    MicrometerMetrics.builder(registry, "client")
+                                            .buildForClient()));
             return builder.connect(groups.get(group));
         }
         return MemberConfiguration.joins(environment)

@@ -31,6 +31,8 @@ final class EnvironmentSettings {
                     "join",
                     "coordination.enabled",
                     "coordination.group",
+                    "coordination.client-name",
+                    "coordination.stale-after",
                     "coordination.lease-ttl");
 
     private static final Logger LOG = LoggerFactory.getLogger(EnvironmentSettings.class);

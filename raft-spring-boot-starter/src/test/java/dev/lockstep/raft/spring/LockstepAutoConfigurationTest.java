@@ -9,6 +9,7 @@ import dev.lockstep.raft.admin.AdminServer;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
+import dev.lockstep.raft.coordination.Inspector;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -171,7 +172,10 @@ class LockstepAutoConfigurationTest {
                         .withPropertyValues("lockstep.client-server.listen=" + address);
         var client =
                 single().withPropertyValues(
-                                "lockstep.cluster=local", "lockstep.client.seeds[0]=" + address);
+                                "lockstep.cluster=local",
+                                "lockstep.client.seeds[0]=" + address,
+                                "lockstep.coordination.client-name=app")
+                        .withBean(SimpleMeterRegistry.class);
         client.run(remote -> assertThat(health(remote)).isEqualTo(Status.DOWN));
         server.run(
                 local ->
@@ -183,6 +187,28 @@ class LockstepAutoConfigurationTest {
                                     FencedLock lock = local.getBean(Coordination.class).lock("a");
                                     assertThat(registry.obtain("a").tryLock()).isTrue();
                                     assertThat(lock.tryLock()).isFalse();
+                                    Inspector inspector =
+                                            local.getBean(Coordination.class).inspector();
+                                    SOON.until(
+                                            () ->
+                                                    inspector
+                                                            .leases(0, 1)
+                                                            .join()
+                                                            .items()
+                                                            .get(0)
+                                                            .client()
+                                                            .equals("app"));
+                                    SOON.until(
+                                            () ->
+                                                    remote.getBean(MeterRegistry.class)
+                                                                    .find("lockstep.lock.wait")
+                                                                    .tags(
+                                                                            "kind",
+                                                                            "LOCK",
+                                                                            "acquired",
+                                                                            "true")
+                                                                    .timer()
+                                                            != null);
                                     registry.obtain("a").unlock();
                                     assertThat(lock.tryLock(10, TimeUnit.SECONDS)).isTrue();
                                     SOON.until(() -> health(remote).equals(Status.UP));

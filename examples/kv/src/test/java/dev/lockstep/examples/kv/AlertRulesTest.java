@@ -73,6 +73,7 @@ class AlertRulesTest {
                 metrics.faulted(Fault.Code.DISK_FULL);
                 metrics.peerRefused(Fault.Code.WRONG_PEER);
                 metrics.loopStalled("core");
+                metrics.leaseLost(GroupId.of(KvNode.GROUP));
                 metrics.proposalRefused(GroupId.of(KvNode.GROUP), NotDone.Reason.OVERLOADED);
             }
             try (var body = URI.create(admin.url() + "/metrics").toURL().openStream()) {

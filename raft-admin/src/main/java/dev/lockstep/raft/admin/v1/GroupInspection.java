@@ -5,7 +5,7 @@ import dev.lockstep.raft.admin.api.LockPage;
 import dev.lockstep.raft.admin.api.MapPage;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.RevokeResult;
-import dev.lockstep.raft.coordination.inspect.Inspector;
+import dev.lockstep.raft.coordination.Inspector;
 import dev.lockstep.raft.coordination.inspect.LeaseInfo;
 import dev.lockstep.raft.coordination.inspect.LockInfo;
 import dev.lockstep.raft.coordination.inspect.LockKind;

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -59,6 +60,7 @@ public final class Connection {
 
     private final LeaseOrigins origins = new LeaseOrigins();
     private final Set<Runnable> closers = new LinkedHashSet<>();
+    private final Set<Feed> feeds = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
@@ -143,6 +145,11 @@ public final class Connection {
     /** Runs a task on the loop once the earlier calls of {@link #submitAsync} have ended. */
     void afterWrites(Runnable task) {
         session.afterWrites(task);
+    }
+
+    /** Returns the running watches and observers, which add and remove themselves. */
+    Set<Feed> feeds() {
+        return feeds;
     }
 
     LeaseOrigins origins() {

@@ -2,6 +2,8 @@ package dev.lockstep.raft.coordination.client;
 
 import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.spi.RaftMetrics;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -42,8 +44,11 @@ public final class CoordinationMetrics {
         record(metrics::leaseLost);
     }
 
-    public void leaseExpired() {
-        record(metrics::leaseExpired);
+    /** Counts an expiry once: on the leader that proposed it, and not when the log is replayed. */
+    public void leaseExpired(GroupStatus replica, long term) {
+        if (replica.role() == Role.LEADER && replica.term() == term) {
+            record(metrics::leaseExpired);
+        }
     }
 
     private void record(Consumer<GroupId> measurement) {

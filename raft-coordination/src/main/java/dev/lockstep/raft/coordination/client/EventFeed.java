@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Delivers a query's response and then a topic's events, on the loop. After any failure, such as
  * compacted events or another history of the group, it starts again with the query.
  */
-public final class EventFeed {
+public final class EventFeed implements Feed {
     private static final Logger LOG = LoggerFactory.getLogger(EventFeed.class);
     private static final long MIN_DELAY_NANOS = 10_000_000;
     private static final long MAX_DELAY_NANOS = 1_000_000_000;
@@ -30,7 +30,8 @@ public final class EventFeed {
     private Consumer<Throwable> refused = failure -> {};
     private Runnable historyChanged = () -> {};
     private Runnable deregister = () -> {};
-    private @Nullable CompletableFuture<EventPage> parked;
+    private volatile @Nullable CompletableFuture<EventPage> parked;
+    private volatile long index;
     private long delayNanos = MIN_DELAY_NANOS;
     private boolean warned;
     private boolean closed;
@@ -58,6 +59,7 @@ public final class EventFeed {
                 .loop()
                 .execute(
                         () -> {
+                            connection.feeds().add(this);
                             deregister = connection.onClose(this::stop);
                             read();
                         });
@@ -67,8 +69,19 @@ public final class EventFeed {
         connection.loop().execute(this::stop);
     }
 
+    @Override
+    public long index() {
+        return index;
+    }
+
+    @Override
+    public @Nullable CompletableFuture<?> poll() {
+        return parked;
+    }
+
     private void stop() {
         closed = true;
+        connection.feeds().remove(this);
         deregister.run();
         if (parked != null) {
             parked.cancel(false);
@@ -90,6 +103,7 @@ public final class EventFeed {
 
     private void follow(GroupClient view, long afterIndex) {
         if (!closed) {
+            index = afterIndex;
             parked = view.nextEvents(topic, afterIndex);
             connection.on(parked, page -> deliver(view, page), this::failed);
         }
@@ -109,6 +123,7 @@ public final class EventFeed {
             return;
         }
         if (failure instanceof HistoryChanged) {
+            index = 0;
             historyChanged.run();
         }
         boolean lasting = !Retry.isTransient(failure) && !(failure instanceof EventsCompacted);

@@ -22,11 +22,13 @@ public final class LeaseKeeper {
 
     private final Connection connection;
     private final Clock clock;
+    private final LeaseReporter reporter;
     private final Map<Long, KeptLease> leases = new LinkedHashMap<>();
     private @Nullable CompletableFuture<LeaseChannel> channel;
     private final LeaseRenewer renewer;
 
-    public LeaseKeeper(Connection connection) {
+    public LeaseKeeper(Connection connection, LeaseReporter reporter) {
+        this.reporter = reporter;
         this.connection = connection;
         clock = connection.clock();
         renewer = new LeaseRenewer(connection, this::lose);
@@ -102,6 +104,7 @@ public final class LeaseKeeper {
     private KeptLease keep(KeptLease lease) {
         leases.put(lease.id(), lease);
         connection.origins().record(lease.id(), lease.channel);
+        reporter.granted(lease);
         if (!lease.isValid()) {
             connection
                     .loop()
@@ -173,6 +176,7 @@ public final class LeaseKeeper {
             connection.notifyLoss(lease.lost());
         }
         if (leases.remove(lease.id(), lease)) {
+            reporter.lost();
             lease.onLoss.run();
         }
     }

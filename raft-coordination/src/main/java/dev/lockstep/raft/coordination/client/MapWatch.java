@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * Follows a key prefix through outages. It has one request or one delivery in progress at a time,
  * so a slow listener retains at most one page of events.
  */
-public abstract class MapWatch implements Subscription {
+public abstract class MapWatch implements Subscription, Feed {
     private static final Logger LOG = LoggerFactory.getLogger(MapWatch.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -44,6 +44,7 @@ public abstract class MapWatch implements Subscription {
 
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private volatile @Nullable CompletableFuture<?> pending;
+    private volatile @Nullable CompletableFuture<?> poll;
     private volatile boolean endObserved;
 
     private MapWatch(Connection connection, GroupClient view, String map, String prefix) {
@@ -75,6 +76,7 @@ public abstract class MapWatch implements Subscription {
     abstract boolean recover();
 
     final Subscription start() {
+        connection.feeds().add(this);
         Runnable deregister = connection.onClose(() -> stop(Connection.closedError()));
         Connection.always(ended, deregister);
         step(this::request);
@@ -82,8 +84,10 @@ public abstract class MapWatch implements Subscription {
     }
 
     void request() {
+        CompletableFuture<EventPage> next = view.nextEvents(MapFormat.topic(map, prefix), revision);
+        poll = next;
         expect(
-                view.nextEvents(MapFormat.topic(map, prefix), revision),
+                next,
                 page -> {
                     if (page.batches().isEmpty()) {
                         revision = page.throughIndex();
@@ -113,6 +117,7 @@ public abstract class MapWatch implements Subscription {
                 response,
                 value -> {
                     pending = null;
+                    poll = null;
                     step(() -> handler.accept(value));
                 },
                 cause -> step(() -> failed(cause)));
@@ -148,6 +153,7 @@ public abstract class MapWatch implements Subscription {
 
     private void stop(@Nullable Throwable error) {
         stopped = true;
+        connection.feeds().remove(this);
         CompletableFuture<?> request = pending;
         if (request != null) {
             request.cancel(false);
@@ -175,6 +181,11 @@ public abstract class MapWatch implements Subscription {
     @Override
     public final long index() {
         return revision;
+    }
+
+    @Override
+    public final @Nullable CompletableFuture<?> poll() {
+        return poll;
     }
 
     @Override

@@ -1,4 +1,4 @@
-/** An operator's view of the locks, elections, leases and maps of a coordination group. */
+/** The locks, elections, leases and maps that an {@code Inspector} reports. */
 @NullMarked
 package dev.lockstep.raft.coordination.inspect;
 

@@ -51,7 +51,7 @@ public final class CoordinationMachine implements PublishingStateMachine {
         structures.put(CounterTable.ID, new CounterTable());
         structures.put(BucketTable.ID, buckets);
         structures.put(LatchTable.ID, new LatchTable());
-        structures.put(InspectionFormat.ID, new Inspection(leases, permits));
+        structures.put(InspectionFormat.ID, new Inspection(leases, permits, maps));
         structures.put(LeaseOwners.ID, new LeaseOwners(in -> structure(in).decode(in)));
     }
 

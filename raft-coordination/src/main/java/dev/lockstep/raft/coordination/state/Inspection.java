@@ -23,10 +23,12 @@ final class Inspection implements Structure {
 
     private final LeaseTable leases;
     private final PermitTable permits;
+    private final MapTable maps;
 
-    Inspection(LeaseTable leases, PermitTable permits) {
+    Inspection(LeaseTable leases, PermitTable permits, MapTable maps) {
         this.leases = leases;
         this.permits = permits;
+        this.maps = maps;
     }
 
     @Override
@@ -52,6 +54,11 @@ final class Inspection implements Structure {
             case InspectionFormat.LEASES ->
                     leases(leases.view().tailMap(in.readLong(), false), readLimit(in));
             case InspectionFormat.LEASE -> leases(only(leases.view(), in.readLong()), 1);
+            case InspectionFormat.MAPS ->
+                    InspectionFormat.page(
+                            maps.sizesAfter(in.readUTF()).iterator(),
+                            readLimit(in),
+                            InspectionFormat::writeMap);
             default -> throw new IllegalArgumentException("unknown inspection query " + operation);
         };
     }

@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 
 /** The requests and responses of inspection. See docs/internals/coordination-format.md. */
 public final class InspectionFormat {
@@ -214,9 +215,9 @@ public final class InspectionFormat {
                                 in.readInt()));
     }
 
-    static void writeMap(DataOutputStream out, MapInfo map) throws IOException {
-        out.writeUTF(map.name());
-        out.writeInt(map.keys());
+    static void writeMap(DataOutputStream out, Map.Entry<String, Integer> size) throws IOException {
+        out.writeUTF(size.getKey());
+        out.writeInt(size.getValue());
     }
 
     public static Page<MapInfo> mapPage(Payload response) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.lockstep.raft.coordination.Coordination;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.spi.Clock;
+import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +23,13 @@ class LeaseRenewerTest {
             Connection connection = new Connection(member.group(), Clock.SYSTEM, null);
             CompletableFuture<Void> idle = new CompletableFuture<>();
             try {
-                KeptLease lease = new LeaseKeeper(connection).grant(Duration.ofSeconds(5)).get();
+                var reporter =
+                        new LeaseReporter(
+                                connection,
+                                "",
+                                new CoordinationMetrics(connection, RaftMetrics.NONE));
+                KeptLease lease =
+                        new LeaseKeeper(connection, reporter).grant(Duration.ofSeconds(5)).get();
                 connection.loop().execute(idle::join);
                 long deadlineNanos = lease.deadlineNanos();
 

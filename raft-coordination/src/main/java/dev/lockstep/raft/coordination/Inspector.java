@@ -1,6 +1,11 @@
-package dev.lockstep.raft.coordination.inspect;
+package dev.lockstep.raft.coordination;
 
 import dev.lockstep.raft.coordination.client.Connection;
+import dev.lockstep.raft.coordination.inspect.LeaseInfo;
+import dev.lockstep.raft.coordination.inspect.LockInfo;
+import dev.lockstep.raft.coordination.inspect.LockKind;
+import dev.lockstep.raft.coordination.inspect.MapInfo;
+import dev.lockstep.raft.coordination.inspect.Page;
 import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.Wire;
