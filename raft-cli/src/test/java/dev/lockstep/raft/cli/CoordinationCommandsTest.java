@@ -103,13 +103,16 @@ class CoordinationCommandsTest {
         FencedLock lock = coordination.lock(HOSTILE);
         lock.lock();
         String token = Long.toString(lock.token());
-        try (Coordination other = Coordination.builder().connect(coordination.group())) {
+        try (Coordination other =
+                Coordination.builder().clientName("worker-7").connect(coordination.group())) {
             var unusedWaiter =
                     CompletableFuture.runAsync(
                             other.lock(HOSTILE)::lock, task -> new Thread(task).start());
             SOON.untilAsserted(
-                    () -> run("locks show", HOSTILE).prints("1 holder, 1 waiter", token, "waits"));
-            assertThat(run("locks list").prints(ESCAPED, token).out()).hasLineCount(2);
+                    () ->
+                            run("locks show", HOSTILE)
+                                    .prints("1 holder, 1 waiter", token, "waits  worker-7"));
+            assertThat(run("locks list").prints(ESCAPED, "n1", token).out()).hasLineCount(2);
             JsonObject listed =
                     run("--json locks list")
                             .json()
@@ -118,7 +121,7 @@ class CoordinationCommandsTest {
                             .getAsJsonObject();
             assertThat(listed.get("name").getAsString()).isEqualTo(HOSTILE);
             assertThat(listed.get("holders").toString()).contains("\"token\":\"" + token + "\"");
-            run("leases list").prints("active");
+            run("leases list").prints("n1", "worker-7", "active");
         }
         run("locks show absent").prints("no holder");
         run("locks list --kind door").fails(2, "--kind");
@@ -173,7 +176,7 @@ class CoordinationCommandsTest {
                 .singleElement()
                 .asString()
                 .contains("/v1/leases/revoke", "\"" + lease.id() + "\"", "refused with 401");
-        answering("no\n", revoke).fails(3, "not confirmed");
+        answering("no\n", revoke).fails(3, "of n1", "not confirmed");
         answering("", revoke).fails(3, "--yes");
         run("leases revoke --yes " + Long.MAX_VALUE).fails(3, "no lease " + Long.MAX_VALUE);
         run("leases list").prints("active");
@@ -183,7 +186,8 @@ class CoordinationCommandsTest {
         assertThat(coordination.map("services").get("api")).isPresent();
         run(revoke + " --force --yes").prints("has ended");
         assertThat(coordination.map("services").get("api")).isEmpty();
-        assertThat(audit.get(audit.size() - 1)).contains("by token", "\"force\":true", ": 200 ");
+        assertThat(audit.get(audit.size() - 1))
+                .contains("by token", "\"force\":true", ": 200 ", "\"client\":\"n1\"");
     }
 
     @Test
@@ -196,6 +200,7 @@ class CoordinationCommandsTest {
         for (int i = 0; i < 3; i++) {
             map.put("large/" + i, "x".repeat(200_000));
         }
+        run("map list").prints("config  6");
         run("map get config password").prints("swordfish");
         run("map get config binary").prints("base64:/wA=");
         assertThat(run("--json map get config", HOSTILE).json().get("value").getAsString())
