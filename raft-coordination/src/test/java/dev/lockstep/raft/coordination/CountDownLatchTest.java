@@ -71,6 +71,26 @@ class CountDownLatchTest {
         }
     }
 
+    @Test
+    void clientThatMayNotWriteWaitsThroughAPauseInWhichTheLatchIsSetAgain() {
+        try (var sim = new CoordinationSimulation(1)) {
+            SimulatedClient writer = sim.client();
+            SimulatedClient reader = sim.client();
+            reader.refuse(command -> true);
+            DistributedCountDownLatch latch = writer.coordination().countDownLatch("l");
+            writer.call(() -> latch.trySetCount(1));
+            CompletableFuture<Void> opened = reader.coordination().countDownLatch("l").awaitAsync();
+            sim.pass(Duration.ofSeconds(1));
+            assertThat(opened).isNotDone();
+            List<CompletableFuture<?>> writes =
+                    List.of(latch.countDownAsync(), latch.trySetCountAsync(1));
+            reader.pauseFor(Duration.ofSeconds(5));
+            assertThat(writes).allMatch(CompletableFuture::isDone);
+            sim.await("the waiter returns", opened::isDone);
+            assertThat(opened).isCompleted();
+        }
+    }
+
     @Tag("slow")
     @ParameterizedTest
     @MethodSource("dev.lockstep.raft.coordination.simulation.CoordinationSimulation#seeds")

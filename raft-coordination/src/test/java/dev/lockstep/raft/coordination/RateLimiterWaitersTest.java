@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.coordination.simulation.CoordinationSimulation;
 import dev.lockstep.raft.coordination.simulation.SimulatedClient;
@@ -28,6 +29,7 @@ class RateLimiterWaitersTest {
     private final List<Grant> grants = new ArrayList<>();
     private final List<SimulatedThread> threads = new ArrayList<>();
     private int capacity = 1;
+    private int failures;
 
     private record Grant(int thread, int tokens, long nanos) {}
 
@@ -49,6 +51,7 @@ class RateLimiterWaitersTest {
                                         grants.add(new Grant(id, tokens, sim.now()));
                                     }
                                 } catch (RaftException outage) {
+                                    failures++;
                                     client.sleep(Duration.ofMillis(100));
                                 } catch (InterruptedException e) {
                                     return;
@@ -135,6 +138,32 @@ class RateLimiterWaitersTest {
         sim.pass(Duration.ofSeconds(5));
         var unused = closing.coordination().closeAsync();
         entriesPerTokenOver(Duration.ofSeconds(6));
+    }
+
+    @Test
+    void waitersGoOnAskingIfReservationsAreRefused() {
+        for (int i = 0; i < 3; i++) {
+            SimulatedClient client = sim.client();
+            client.refuse(command -> command.byteAt(1) == 2);
+            for (int thread = 0; thread < 5; thread++) {
+                spawn(client, 1, FOREVER);
+            }
+        }
+        sim.pass(Duration.ofSeconds(2));
+        assertThat(entriesPerTokenOver(Duration.ofSeconds(12))).isBetween(1.5, 4.0);
+        assertThat(failures).isZero();
+    }
+
+    @Test
+    void interruptedCallerTakesNoAvailableToken() {
+        RateLimiter limiter = observer.coordination().rateLimiter("r", 1, 1, FOREVER);
+        observer.call(
+                () -> {
+                    Thread.currentThread().interrupt();
+                    assertThatThrownBy(() -> limiter.acquire(1))
+                            .isInstanceOf(InterruptedException.class);
+                    return assertThat(limiter.tryAcquire(1, Duration.ZERO)).isTrue();
+                });
     }
 
     @Test

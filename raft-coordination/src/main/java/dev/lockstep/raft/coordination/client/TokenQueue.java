@@ -73,7 +73,14 @@ final class TokenQueue {
     private boolean reserving;
     private long reserveAfterNanos;
 
-    private record Request(CompletableFuture<Outcome> response, boolean reserves, long sentNanos) {}
+    private record Request(CompletableFuture<Outcome> response, boolean reserves, long sentNanos) {
+        /** Stops further attempts, except at a reservation: cancelling that needs its response. */
+        void abandon() {
+            if (!reserves) {
+                response.cancel(false);
+            }
+        }
+    }
 
     TokenQueue(Connection connection, RateLimit limit, Consumer<TokenQueue> discard) {
         this.connection = connection;
@@ -114,12 +121,9 @@ final class TokenQueue {
         deadline.cancel();
         unsent.remove(waiter);
         if (--waiting == 0) {
-            // Nobody is left to use these tokens. A reservation needs its response to be cancelled.
-            for (Request request : List.copyOf(inFlight.values())) {
-                if (!request.reserves()) {
-                    request.response().cancel(false);
-                }
-            }
+            List.copyOf(inFlight.values()).forEach(Request::abandon);
+        } else if (unsent.isEmpty() && inFlight.containsKey(waiter)) {
+            inFlight.get(waiter).abandon(); // nobody is next in line for its tokens
         }
         advance();
     }

@@ -2,6 +2,7 @@ package dev.lockstep.raft.coordination.simulation;
 
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.EventLoop;
@@ -14,6 +15,7 @@ import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 
 /**
  * Stands in for the remote client: relays calls to one node, and moves on after a failure. While
@@ -28,6 +30,7 @@ final class ClientLink {
     private final Deque<Runnable> inFlight = new ArrayDeque<>();
     private SimulatedNode node;
     private boolean cut;
+    Predicate<Payload> refused = command -> false;
 
     ClientLink(CoordinationSimulation simulation, SimulatedProcess process) {
         this.simulation = simulation;
@@ -66,6 +69,12 @@ final class ClientLink {
                 (proxy, method, args) -> {
                     if (method.getReturnType() != CompletableFuture.class) {
                         return method.invoke(session, args);
+                    }
+                    if (args != null
+                            && args[0] instanceof Payload command
+                            && refused.test(command)) {
+                        return CompletableFuture.failedFuture(
+                                new NotDone(NotDone.Reason.REFUSED, "not allowed"));
                     }
                     return server.alive()
                             ? relay(server, session, method, args)

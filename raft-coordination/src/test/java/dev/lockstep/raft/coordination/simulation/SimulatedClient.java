@@ -1,6 +1,7 @@
 package dev.lockstep.raft.coordination.simulation;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.Workers;
 import dev.lockstep.raft.testkit.sim.SimulatedProcess;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 
 /** A client process with its own clock, its own {@link Coordination} and a link to the cluster. */
 public final class SimulatedClient {
@@ -56,6 +58,11 @@ public final class SimulatedClient {
     public <T> T join(CompletableFuture<T> future) {
         SimulatedThread.current().await(future, () -> false);
         return future.join();
+    }
+
+    /** Refuses the matching commands of sessions, as an older host or an authorizer would. */
+    public void refuse(Predicate<Payload> commands) {
+        link.refused = commands;
     }
 
     /** Stops the process while time advances. For the test's own thread. */

@@ -34,7 +34,7 @@ class SnapshotTest {
 
     private static Payload command(RandomGenerator random) {
         String name = name(random);
-        return switch (random.nextInt(14)) {
+        return switch (random.nextInt(18)) {
             case 0, 1 -> LeaseTable.grant(Duration.ofSeconds(1));
             case 2 -> LeaseTable.renew(List.of(lease(random), lease(random)));
             case 3 -> LeaseTable.revoke(List.of(lease(random)));
@@ -57,6 +57,10 @@ class SnapshotTest {
                                     .then(Write.delete("n0"), Write.delete("n1"))
                                     .otherwise(Write.put(name(random), "w")));
             case 12 -> CounterTable.set(name, random.nextInt(2));
+            case 13 -> LatchTable.trySet(name, 2);
+            case 14 -> LatchTable.countDown(name);
+            case 15 -> BucketFormat.reserve(new RateLimit(name, 3, 1, 200), 3, 2000);
+            case 16 -> BucketFormat.cancel(new RateLimit(name, 3, 1, 200), random.nextInt(60));
             default -> BucketTable.request(new RateLimit(name, 3, 1, 200), random.nextInt(1, 4));
         };
     }

@@ -81,14 +81,14 @@ class EventFeedTest {
 
     @Test
     void absentSubscriberSurvivesTheEvictionOfManySiblings() {
-        feed.next("orders/7/limits", 0).cancel(false);
+        feed.next("orders/100007/limits", 0).cancel(false);
         Payload data = Payload.wrap(new byte[1024]);
         for (int i = 1; i <= 20_000; i++) {
-            publish(i, "orders/" + i + "/status", data);
+            publish(i, "orders/" + (100_000 + i) + "/status", data);
         }
-        publish(20_001, "orders/7/limits", data);
-        assertThat(page(feed.next("orders/7/limits", 0)).batches()).hasSize(1);
-        assertThatThrownBy(() -> page(feed.next("orders/7/", 0)))
+        publish(20_001, "orders/100007/limits", data);
+        assertThat(page(feed.next("orders/100007/limits", 0)).batches()).hasSize(1);
+        assertThatThrownBy(() -> page(feed.next("orders/100007/", 0)))
                 .hasCauseInstanceOf(SubscriberTooSlow.class);
     }
 
