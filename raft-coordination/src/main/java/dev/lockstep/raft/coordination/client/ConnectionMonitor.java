@@ -65,14 +65,14 @@ public final class ConnectionMonitor<S> {
         limitNanos = limit.toNanos();
     }
 
-    public void add(Consumer<S> listener) {
+    public synchronized void add(Consumer<S> listener) {
         connection.checkOpen();
         if (listeners.add(listener)) {
             connection.loop().execute(() -> added(listener));
         }
     }
 
-    public void remove(Consumer<S> listener) {
+    public synchronized void remove(Consumer<S> listener) {
         if (listeners.remove(listener)) {
             connection.loop().execute(() -> removed(listener));
         }
