@@ -12,6 +12,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -30,6 +31,7 @@ final class ClientLink {
     private final Deque<Runnable> inFlight = new ArrayDeque<>();
     private SimulatedNode node;
     private boolean cut;
+    private int losses;
     Predicate<Payload> refused = command -> false;
 
     ClientLink(CoordinationSimulation simulation, SimulatedProcess process) {
@@ -51,6 +53,11 @@ final class ClientLink {
                 });
     }
 
+    /** Returns a value that changes whenever a real client would have a new connection. */
+    Object connection() {
+        return List.of(node.process, losses);
+    }
+
     void cut() {
         cut = true;
     }
@@ -58,6 +65,7 @@ final class ClientLink {
     void heal() {
         if (cut && simulation.random().nextBoolean()) {
             inFlight.clear();
+            losses++;
         }
         cut = false;
         deliver();

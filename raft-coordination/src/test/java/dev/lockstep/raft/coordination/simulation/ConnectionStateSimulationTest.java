@@ -16,6 +16,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -37,9 +38,6 @@ class ConnectionStateSimulationTest {
 
     /** Covers clock drift and scheduling. */
     private static final Duration MARGIN = Duration.ofMillis(300);
-
-    /** Unlike the real client, the simulated link moves a poll to another node only on timeout. */
-    private static final Duration LINK_TIMEOUT = Duration.ofSeconds(3);
 
     /** The revisions of the acknowledged writes, by the time of their acknowledgement. */
     private final NavigableMap<Long, Long> written = new TreeMap<>(Map.of(Long.MIN_VALUE, 0L));
@@ -65,15 +63,11 @@ class ConnectionStateSimulationTest {
         private long seen;
         private boolean staleAtLastCheck;
 
-        Observer(
-                CoordinationSimulation simulation,
-                SimulatedProcess process,
-                GroupClient group,
-                Duration slack) {
+        Observer(CoordinationSimulation simulation, SimulatedProcess process, GroupClient group) {
             this.simulation = simulation;
             this.process = process;
             loop = process.loop("checker");
-            boundNanos = STALE_AFTER.plus(MARGIN).plus(slack).toNanos();
+            boundNanos = STALE_AFTER.plus(MARGIN).toNanos();
             Coordination coordination = connect(process, group);
             coordination.map("m").observe("", listing -> seen = listing.revision());
             coordination.addConnectionListener(states::add);
@@ -120,8 +114,7 @@ class ConnectionStateSimulationTest {
         try (var simulation = new CoordinationSimulation(seed)) {
             startWriter(simulation);
             SimulatedClient client = simulation.client();
-            Observer remote =
-                    new Observer(simulation, client.process, client.link.group(), LINK_TIMEOUT);
+            Observer remote = new Observer(simulation, client.process, movingPolls(client.link));
             Map<SimulatedProcess, Observer> members = new HashMap<>();
             observeOnEveryMember(simulation, members);
             simulation.run(Duration.ofSeconds(60));
@@ -132,12 +125,33 @@ class ConnectionStateSimulationTest {
         }
     }
 
+    /** Like the real client, does not leave a poll on a connection that it no longer uses. */
+    private static GroupClient movingPolls(ClientLink link) {
+        GroupClient group = link.group();
+        Map<CompletableFuture<?>, Object> polls = new LinkedHashMap<>();
+        return proxy(
+                (proxy, method, args) -> {
+                    polls.keySet().removeIf(CompletableFuture::isDone);
+                    for (var poll : List.copyOf(polls.entrySet())) {
+                        if (!poll.getValue().equals(link.connection())) {
+                            poll.getKey()
+                                    .completeExceptionally(
+                                            new NotDone(NotDone.Reason.NO_LEADER, "moved"));
+                        }
+                    }
+                    Object result = method.invoke(group, args);
+                    if (method.getName().equals("nextEvents")) {
+                        polls.put((CompletableFuture<?>) result, link.connection());
+                    }
+                    return result;
+                });
+    }
+
     private void observeOnEveryMember(
             CoordinationSimulation simulation, Map<SimulatedProcess, Observer> members) {
         for (SimulatedNode node : simulation.nodes) {
             members.computeIfAbsent(
-                    node.process,
-                    process -> new Observer(simulation, process, node.group, Duration.ZERO));
+                    node.process, process -> new Observer(simulation, process, node.group));
         }
         simulation.time.after(
                 500_000_000, "restarts", () -> observeOnEveryMember(simulation, members));
@@ -149,8 +163,7 @@ class ConnectionStateSimulationTest {
             startWriter(simulation);
             SimulatedNode leader =
                     simulation.nodes.stream().filter(SimulatedNode::isLeader).findAny().get();
-            Observer observer =
-                    new Observer(simulation, leader.process, leader.group, Duration.ZERO);
+            Observer observer = new Observer(simulation, leader.process, leader.group);
             simulation.pass(STALE_AFTER.multipliedBy(5));
             assertThat(observer.states).containsExactly(CONNECTED);
             SimulatedFault.ISOLATE_LEADER.inject(simulation);
@@ -177,7 +190,7 @@ class ConnectionStateSimulationTest {
                                                     new NotDone(
                                                             NotDone.Reason.NO_LEADER, "no events"))
                                             : method.invoke(node.group, args));
-            Observer observer = new Observer(simulation, node.process, group, Duration.ZERO);
+            Observer observer = new Observer(simulation, node.process, group);
             simulation.pass(STALE_AFTER);
             failing.set(true);
             simulation.pass(STALE_AFTER.multipliedBy(3));
