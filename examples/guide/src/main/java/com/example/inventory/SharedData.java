@@ -1,6 +1,7 @@
 package com.example.inventory;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.coordination.DistributedCountDownLatch;
 import dev.lockstep.raft.coordination.DistributedMap;
 import dev.lockstep.raft.coordination.FencedLock;
 import dev.lockstep.raft.coordination.RateLimiter;
@@ -69,6 +70,14 @@ final class SharedData {
     static long nextInvoice(Coordination coordination) {
         long invoice = coordination.atomicLong("invoices").incrementAndGet();
         return invoice;
+    }
+
+    static boolean awaitImport(Coordination coordination, int workers) throws InterruptedException {
+        DistributedCountDownLatch loaded = coordination.countDownLatch("import");
+        loaded.trySetCount(workers); // false unless the count is zero
+        loaded.countDown(); // in each worker
+        boolean finished = loaded.await(Duration.ofMinutes(5));
+        return finished;
     }
 
     static void throttle(Coordination coordination, Runnable sendMail) {
