@@ -52,7 +52,9 @@ public final class CoordinationPolicy implements AccessPolicy {
     @Override
     public @Nullable Payload admit(Payload command) {
         List<Right> needed = RequiredRights.ofCommand(command);
-        if (needed == null || !hasAll(needed)) {
+        // A transaction without writes needs no right to write, but it still takes a log entry and
+        // can raise the group's feature level.
+        if (needed == null || !hasAll(needed) || !mayWrite()) {
             return null;
         }
         return needed.contains(Right.OWN_LEASES) ? LeaseOwners.wrap(owner, command) : command;
@@ -72,6 +74,10 @@ public final class CoordinationPolicy implements AccessPolicy {
 
     @Override
     public boolean allowsSessions() {
+        return mayWrite();
+    }
+
+    private boolean mayWrite() {
         return rights.stream().anyMatch(Right::writes);
     }
 

@@ -16,6 +16,7 @@ import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.LeaseTable;
+import dev.lockstep.raft.coordination.state.MapFormat;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftException;
@@ -114,6 +115,20 @@ class RestrictedClientTest {
         assertDenied(() -> reader.lock("a").lock());
         assertDenied(() -> reader.group().openSession().join());
         assertDenied(() -> read(reader, InspectionFormat.leases(0, 1)));
+    }
+
+    @Test
+    void readOnlyClientCannotAppendATransactionWithoutWrites() {
+        GroupClient reader = connect("reader").group();
+        for (Transaction transaction :
+                List.of(
+                        Transaction.of(),
+                        Transaction.when(Compare.exists("secret")),
+                        Transaction.when(Compare.lockHeld("a", 1)))) {
+            Payload command = MapFormat.commit("m", transaction);
+            assertDenied(() -> reader.propose(command).join());
+            assertDenied(() -> reader.proposeUrgent(command).join());
+        }
     }
 
     @Test
