@@ -51,6 +51,9 @@ public final class CoordinationPolicy implements AccessPolicy {
 
     @Override
     public @Nullable Payload admit(Payload command) {
+        if (RequiredRights.endsLeases(command) && has(Right.REVOCATION)) {
+            return command; // with an owner, it would skip the leases of others
+        }
         List<Right> needed = RequiredRights.ofCommand(command);
         // A transaction without writes needs no right to write, but it still takes a log entry and
         // can raise the group's feature level.
@@ -139,7 +142,10 @@ public final class CoordinationPolicy implements AccessPolicy {
             return add(Right.INSPECTION);
         }
 
-        /** Allows revoking any lease, which frees its locks and deletes its keys in every map. */
+        /**
+         * Allows revoking any lease, which frees its locks and deletes its keys in every map.
+         * {@link Inspector#forceRevokeLease} also needs {@link #inspect}.
+         */
         public Builder revokeLeases() {
             return add(Right.REVOCATION);
         }

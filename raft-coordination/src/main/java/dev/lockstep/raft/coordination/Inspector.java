@@ -10,6 +10,7 @@ import dev.lockstep.raft.coordination.state.InspectionFormat;
 import dev.lockstep.raft.coordination.state.LeaseTable;
 import dev.lockstep.raft.coordination.state.Wire;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupClient;
 import java.util.List;
@@ -107,7 +108,31 @@ public final class Inspector {
                                         ? CompletableFuture.completedFuture(false)
                                         : group.propose(LeaseTable.revoke(List.of(id)))
                                                 .thenApply(Wire::body)
-                                                .thenApply(body -> true));
+                                                .thenCompose(body -> confirmEnded(id)));
+    }
+
+    /** The group skips the leases of others for a restricted client, without saying so. */
+    private CompletableFuture<Boolean> confirmEnded(long id) {
+        return lease(id)
+                .handle(
+                        (lease, failure) -> {
+                            if (failure != null) {
+                                throw new OutcomeUnknown(
+                                        "the end of lease "
+                                                + id
+                                                + " could not be confirmed ("
+                                                + failure.getMessage()
+                                                + "); revoke it again");
+                            }
+                            if (lease.isPresent()) {
+                                throw new NotDone(
+                                        NotDone.Reason.REFUSED,
+                                        "this client is not authorized to revoke lease "
+                                                + id
+                                                + " of another owner; nothing was done. Check its access policy");
+                            }
+                            return true;
+                        });
     }
 
     private static <T> Optional<T> first(Page<T> page) {

@@ -42,6 +42,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Remote clients with policies, whose token is their name. */
 @Tag("slow")
@@ -55,7 +57,11 @@ class RestrictedClientTest {
                     "orders",
                     CoordinationPolicy.builder("orders").writeKeys("m", "o/").use("o/").build(),
                     "operator",
-                    CoordinationPolicy.builder("operator").inspect().revokeLeases().build());
+                    CoordinationPolicy.builder("operator").inspect().revokeLeases().build(),
+                    "working operator",
+                    CoordinationPolicy.builder("a").inspect().revokeLeases().use("o/").build(),
+                    "inspector",
+                    CoordinationPolicy.builder("b").inspect().use("o/").build());
 
     @TempDir Path directory;
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
@@ -214,6 +220,26 @@ class RestrictedClientTest {
         assertThat(read(operator, InspectionFormat.lease(foreign.id())).size()).isPositive();
         operator.group().propose(InspectionFormat.revoke(foreign.id())).join();
         assertDenied(() -> operator.map("m").get("secret"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"operator", "working operator"})
+    void rightToRevokeEndsAnotherClientsLeaseAtOnce(String client) {
+        Lease foreign = member.lease(TTL);
+        member.map("m").put("leased", "v", foreign);
+
+        Inspector inspector = Inspector.of(connect(client).group());
+        assertThat(inspector.forceRevokeLease(foreign.id()).join()).isTrue();
+        assertThat(member.map("m").get("leased")).isEmpty();
+    }
+
+    @Test
+    void forcedRevocationWithoutTheRightIsDenied() {
+        Lease foreign = member.lease(TTL);
+        Inspector inspector = Inspector.of(connect("inspector").group());
+
+        assertDenied(() -> inspector.forceRevokeLease(foreign.id()).join());
+        assertThat(inspector.lease(foreign.id()).join()).isPresent();
     }
 
     @Test

@@ -69,6 +69,13 @@ public final class RequiredRights {
         }
     }
 
+    /** Returns whether a command ends leases at once, which {@link Right#REVOCATION} allows too. */
+    public static boolean endsLeases(Payload command) {
+        return command.size() >= 2
+                && command.byteAt(0) == Wire.LEASES
+                && command.byteAt(1) == LeaseTable.REVOKE;
+    }
+
     private static @Nullable List<Right> ofPermitCommand(int operation, DataInputStream in)
             throws IOException {
         if (isOneOf(operation, PermitTable.RELEASE, PermitTable.DOWNGRADE)) {
