@@ -5,6 +5,7 @@ import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -34,6 +35,8 @@ final class CoordinationGroup {
     /** The member that served the last request. */
     private @Nullable String member;
 
+    private Consumer<CommandException> onRetry = failure -> {};
+
     private CoordinationGroup(Cluster cluster, String name) {
         this.cluster = cluster;
         this.name = name;
@@ -54,6 +57,11 @@ final class CoordinationGroup {
                             + "; use --group");
         }
         return GroupId.of(names.get(0)).name();
+    }
+
+    /** Sets a listener for the failures after which another member may be tried. */
+    void onRetry(Consumer<CommandException> listener) {
+        onRetry = listener;
     }
 
     /** Sends a GET. The query is a series of {@link #parameter}s. */
@@ -120,9 +128,10 @@ final class CoordinationGroup {
     }
 
     /** Rethrows a failure unless it had no effect and another member might succeed. */
-    private static void rethrowIfFinal(CommandException e) {
+    private void rethrowIfFinal(CommandException e) {
         if (!e.retryable && !e.unsupported && e.exit != Exit.UNREACHABLE) {
             throw e;
         }
+        onRetry.accept(e);
     }
 }

@@ -10,6 +10,7 @@ import dev.lockstep.raft.admin.api.WatchRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -140,6 +141,13 @@ final class MapCommand {
                 (int) Math.max(1, Math.min(MAX_WAIT_MILLIS, connection.timeout.toMillis() / 2));
         String revision = afterRevision == null ? null : afterRevision.toString();
         String history = null;
+        AtomicBoolean stale = new AtomicBoolean();
+        group.onRetry(
+                failure -> {
+                    if (!stale.getAndSet(true)) {
+                        output.warn("the view may be stale; retrying: " + failure.getMessage());
+                    }
+                });
         while (!output.isClosed() && !Thread.currentThread().isInterrupted()) {
             MapChanges batch =
                     next(
@@ -152,6 +160,9 @@ final class MapCommand {
                                     history,
                                     waitMillis,
                                     keysOnly));
+            if (stale.getAndSet(false) && revision != null) {
+                output.warn("resumed after revision " + revision);
+            }
             if (revision == null) {
                 output.warn("watching after revision " + batch.revision());
             }

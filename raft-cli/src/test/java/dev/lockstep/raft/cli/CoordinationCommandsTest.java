@@ -256,6 +256,8 @@ class CoordinationCommandsTest {
                                         .get("revision")
                                         .getAsLong())
                 .isEqualTo(revisions);
+        assertThat(watch.join().err())
+                .containsSubsequence("may be stale", "resumed after revision");
         map.delete("k/0");
         run("map watch config k/ --count 1 --after-revision " + revisions.get(6))
                 .prints(" delete k/0");

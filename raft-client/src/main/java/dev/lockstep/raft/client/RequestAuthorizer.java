@@ -1,6 +1,7 @@
 package dev.lockstep.raft.client;
 
 import dev.lockstep.raft.client.wire.Request;
+import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionCommand;
@@ -8,15 +9,21 @@ import dev.lockstep.raft.spi.AccessPolicy;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Applies an {@link Authorizer} to the requests of one client. */
 final class RequestAuthorizer {
+    private static final Logger AUDIT = LoggerFactory.getLogger("dev.lockstep.raft.client.audit");
+
     private final Authorizer authorizer;
     private final ClientIdentity client;
-    private final BiConsumer<String, Throwable> warnings;
+    private final BiConsumer<String, @Nullable Throwable> warnings;
 
     RequestAuthorizer(
-            Authorizer authorizer, ClientIdentity client, BiConsumer<String, Throwable> warnings) {
+            Authorizer authorizer,
+            ClientIdentity client,
+            BiConsumer<String, @Nullable Throwable> warnings) {
         this.authorizer = authorizer;
         this.client = client;
         this.warnings = warnings;
@@ -26,10 +33,17 @@ final class RequestAuthorizer {
     Request.ToGroup authorize(Request.ToGroup request) {
         AccessPolicy policy = null;
         Request.ToGroup admitted = null;
+        String missing = null;
         try {
             policy = authorizer.policy(client, request.group());
             if (policy != null) {
-                admitted = admit(policy, request);
+                Request.ToGroup checked = admit(policy, request);
+                if (checked == null) {
+                    missing = missing(policy, request);
+                } else {
+                    audit(policy, request);
+                }
+                admitted = checked;
             } else if (allows(request)) {
                 admitted = request;
             }
@@ -39,8 +53,7 @@ final class RequestAuthorizer {
         if (admitted != null) {
             return admitted;
         }
-        throw new NotDone(
-                NotDone.Reason.REFUSED,
+        String denial =
                 "client "
                         + client
                         + " is not authorized for "
@@ -50,8 +63,43 @@ final class RequestAuthorizer {
                                 : operationOf(request).name())
                         + " on group "
                         + request.group()
+                        + (missing == null ? "" : ": it lacks " + LogText.escape(missing))
                         + "; nothing was done. Check its "
-                        + (policy == null ? "certificate or token" : "access policy"));
+                        + (policy == null ? "certificate or token" : "access policy");
+        warnings.accept(denial, null);
+        throw new NotDone(NotDone.Reason.REFUSED, denial);
+    }
+
+    private void audit(AccessPolicy policy, Request.ToGroup request) {
+        Payload command = commandOf(request);
+        String text = command == null ? null : policy.auditText(command);
+        if (text != null) {
+            AUDIT.info(
+                    "Client {} requests {} in group {}",
+                    LogText.escape(client),
+                    LogText.escape(text),
+                    request.group());
+        }
+    }
+
+    private static @Nullable String missing(AccessPolicy policy, Request.ToGroup request) {
+        if (request instanceof Request.Read read) {
+            return policy.missingForQuery(read.query());
+        }
+        if (request instanceof Request.NextEvents events) {
+            return policy.missingForEvents(events.prefix());
+        }
+        Payload command = commandOf(request);
+        return command == null
+                ? "the right to use sessions, which writes need"
+                : policy.missingForCommand(command);
+    }
+
+    private static @Nullable Payload commandOf(Request.ToGroup request) {
+        if (request instanceof Request.ProposeOnce once) {
+            return once.command().command();
+        }
+        return request instanceof Request.Propose plain ? plain.command() : null;
     }
 
     private boolean allows(Request.ToGroup request) {

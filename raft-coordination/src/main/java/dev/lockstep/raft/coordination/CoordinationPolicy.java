@@ -80,6 +80,37 @@ public final class CoordinationPolicy implements AccessPolicy {
         return mayWrite();
     }
 
+    @Override
+    public @Nullable String missingForCommand(Payload command) {
+        return firstMissing(RequiredRights.ofCommand(command));
+    }
+
+    @Override
+    public @Nullable String missingForQuery(Payload query) {
+        return firstMissing(RequiredRights.ofQuery(query));
+    }
+
+    @Override
+    public @Nullable String missingForEvents(String topicPrefix) {
+        Right needed = RequiredRights.ofTopics(topicPrefix);
+        return needed == null ? null : firstMissing(List.of(needed));
+    }
+
+    @Override
+    public @Nullable String auditText(Payload command) {
+        return has(Right.REVOCATION) ? RequiredRights.describeRevocation(command) : null;
+    }
+
+    private @Nullable String firstMissing(@Nullable List<Right> needed) {
+        return needed == null
+                ? null
+                : needed.stream()
+                        .filter(right -> !has(right))
+                        .findFirst()
+                        .map(Right::describe)
+                        .orElse(null);
+    }
+
     private boolean mayWrite() {
         return rights.stream().anyMatch(Right::writes);
     }

@@ -18,6 +18,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Lists the locks, leases and maps of a coordination group, and revokes leases. Thread-safe, and
@@ -28,6 +30,9 @@ import java.util.function.Function;
  * stages must not block. Every call is safe to repeat.
  */
 public final class Inspector {
+    private static final Logger AUDIT =
+            LoggerFactory.getLogger("dev.lockstep.raft.coordination.audit");
+
     private final GroupClient group;
 
     private Inspector(GroupClient group) {
@@ -89,6 +94,7 @@ public final class Inspector {
      *     It fails with {@link NotDone} ({@code REFUSED}) until all members support this command
      */
     public CompletableFuture<Boolean> revokeLease(long id) {
+        AUDIT.info("This process requests the revocation of lease {} in group {}", id, group.id());
         return group.propose(InspectionFormat.revoke(id))
                 .thenApply(response -> Wire.body(response).asLong() != 0);
     }
@@ -101,6 +107,8 @@ public final class Inspector {
      * @return a future that completes with whether the lease existed
      */
     public CompletableFuture<Boolean> forceRevokeLease(long id) {
+        AUDIT.info(
+                "This process requests the immediate end of lease {} in group {}", id, group.id());
         return lease(id)
                 .thenCompose(
                         lease ->

@@ -3,6 +3,10 @@ package dev.lockstep.raft.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.AppenderBase;
 import dev.lockstep.raft.client.Authorizer;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
@@ -35,6 +39,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,6 +49,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Remote clients with policies, whose token is their name. */
 @Tag("slow")
@@ -245,6 +251,70 @@ class RestrictedClientTest {
     @Test
     void clientWithoutAPolicyIsDenied() {
         assertDenied(() -> connect("unknown").map("m").get("secret"));
+    }
+
+    @Test
+    void denialNamesTheMissingRightAndIsLogged() {
+        List<String> log = capture("dev.lockstep.raft.client");
+        Coordination orders = connect("orders");
+        String missing = "lacks writeKeys for 'a\\u000ab' in map 'm'";
+        assertThatThrownBy(() -> orders.map("m").put("a\nb", "v")).hasMessageContaining(missing);
+        assertThat(log).anyMatch(line -> line.contains(missing));
+        assertThatThrownBy(() -> orders.map("m").get("secret"))
+                .hasMessageContaining("lacks readKeys for 'secret'");
+        assertThatThrownBy(() -> orders.lock("x").lock()).hasMessageContaining("lacks use for 'x'");
+    }
+
+    @Test
+    void revocationsAreLoggedByCallerHostAndHolder() {
+        List<String> log = capture("dev.lockstep.raft");
+        Inspector inspector = Inspector.of(connect("operator").group());
+        long forced = member.lease(TTL).id();
+        inspector.forceRevokeLease(forced).join();
+        Lease lease = member.lease(Duration.ofSeconds(5));
+        inspector.revokeLease(lease.id()).join();
+        lease.lost().join();
+        member.lease(Duration.ofMinutes(1)).close();
+
+        assertThat(log)
+                .anyMatch(
+                        line ->
+                                line.matches(
+                                        "Client .*127.0.0.1.* revocation of lease "
+                                                + lease.id()
+                                                + " .*"))
+                .anyMatch(line -> line.startsWith("Client ") && line.contains("[" + forced + "]"))
+                .anyMatch(
+                        line -> line.startsWith("This process") && line.contains("lease " + forced))
+                .anyMatch(line -> line.startsWith("Lost lease " + lease.id()));
+    }
+
+    @Test
+    void nullCursorIsExplained() {
+        assertThatThrownBy(() -> member.inspector().maps(null, 10))
+                .hasMessageContaining("pass an empty string");
+    }
+
+    private List<String> capture(String name) {
+        List<String> lines = new CopyOnWriteArrayList<>();
+        var appender =
+                new AppenderBase<ILoggingEvent>() {
+                    @Override
+                    protected void append(ILoggingEvent event) {
+                        lines.add(event.getFormattedMessage());
+                    }
+                };
+        Logger logger = (Logger) LoggerFactory.getLogger(name);
+        Level before = logger.getLevel();
+        appender.start();
+        logger.setLevel(Level.INFO);
+        logger.addAppender(appender);
+        opened.push(
+                () -> {
+                    logger.detachAppender(appender);
+                    logger.setLevel(before);
+                });
+        return lines;
     }
 
     private static Payload read(Coordination client, Payload query) {

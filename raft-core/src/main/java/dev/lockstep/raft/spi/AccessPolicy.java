@@ -25,4 +25,24 @@ public interface AccessPolicy {
 
     /** Returns whether the client may open, keep alive and close sessions. */
     boolean allowsSessions();
+
+    /** Names the right that a denied command lacks, for the client and the log, or returns null. */
+    default @Nullable String missingForCommand(Payload command) {
+        return null;
+    }
+
+    /** Like {@link #missingForCommand}, for a denied query. */
+    default @Nullable String missingForQuery(Payload query) {
+        return null;
+    }
+
+    /** Like {@link #missingForCommand}, for a denied subscription. */
+    default @Nullable String missingForEvents(String topicPrefix) {
+        return null;
+    }
+
+    /** Describes an admitted command that the server must log with its client, or returns null. */
+    default @Nullable String auditText(Payload command) {
+        return null;
+    }
 }

@@ -126,6 +126,9 @@ public interface RaftMetrics {
     /** Records that this process has lost a lease, with its locks and keys. */
     default void leaseLost(GroupId group) {}
 
+    /** Announces that this process uses a group for coordination, before it has any lease there. */
+    default void coordinationStarted(GroupId group) {}
+
     /** Records that this host, as the leader, has ended any client's lease for lack of renewal. */
     default void leaseExpired(GroupId group) {}
 

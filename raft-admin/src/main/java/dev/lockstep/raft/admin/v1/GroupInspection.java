@@ -185,11 +185,7 @@ final class GroupInspection {
         return ApiException.notDone(
                 503,
                 "TIMEOUT",
-                "group "
-                        + group
-                        + " did not answer a read in "
-                        + READ_SECONDS
-                        + " s; check that it has a quorum",
+                "group " + group + " did not answer a read in time; check that it has a quorum",
                 null);
     }
 

@@ -40,6 +40,10 @@ public final class CoordinationMetrics {
         record(group -> metrics.lockWaited(group, kind, granted, nanos));
     }
 
+    void started() {
+        record(metrics::coordinationStarted);
+    }
+
     void leaseLost() {
         record(metrics::leaseLost);
     }

@@ -119,7 +119,12 @@ final class LeaseRenewer {
         Set<Long> missing = Set.copyOf(Wire.decode(response, Wire::readLongs));
         for (KeptLease lease : batch) {
             if (missing.contains(lease.id())) {
-                lose(lease);
+                if (lose(lease)) {
+                    LOG.warn(
+                            "Lost lease {} in group {}, with its locks and keys: it was revoked or has expired",
+                            lease.id(),
+                            connection.group().id());
+                }
             } else if (lease.isValid()) {
                 lease.acknowledged(sentNanos);
                 connection.origins().record(lease.id(), lease.channel);

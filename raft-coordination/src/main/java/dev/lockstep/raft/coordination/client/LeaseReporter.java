@@ -17,6 +17,7 @@ public final class LeaseReporter {
         this.connection = connection;
         this.clientName = clientName;
         this.metrics = metrics;
+        metrics.started();
     }
 
     /** Nothing waits for the name, and a lease works without one. */

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** The requests and responses of inspection. See docs/internals/coordination-format.md. */
 public final class InspectionFormat {
@@ -80,6 +81,7 @@ public final class InspectionFormat {
     }
 
     private static String checkCursor(String after) {
+        Objects.requireNonNull(after, "after is null; pass an empty string for the first page");
         return after.isEmpty() ? after : Wire.checkName(after);
     }
 

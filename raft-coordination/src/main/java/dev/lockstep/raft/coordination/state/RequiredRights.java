@@ -76,6 +76,31 @@ public final class RequiredRights {
                 && command.byteAt(1) == LeaseTable.REVOKE;
     }
 
+    /** Describes a command that revokes leases, or returns null for any other. */
+    public static @Nullable String describeRevocation(Payload command) {
+        boolean atOnce = endsLeases(command);
+        if (!atOnce
+                && (command.size() < 2
+                        || command.byteAt(0) != InspectionFormat.ID
+                        || command.byteAt(1) != InspectionFormat.REVOKE)) {
+            return null;
+        }
+        try {
+            DataInputStream in = Wire.input(command);
+            in.skipNBytes(2);
+            if (!atOnce) {
+                return "the revocation of lease " + in.readLong();
+            }
+            List<Long> ids = Wire.readLongs(in);
+            return "the immediate end of "
+                    + ids.size()
+                    + " lease(s) "
+                    + ids.subList(0, Math.min(ids.size(), LeaseTable.BATCH_SIZE));
+        } catch (IOException | IllegalArgumentException malformed) {
+            return null;
+        }
+    }
+
     private static @Nullable List<Right> ofPermitCommand(int operation, DataInputStream in)
             throws IOException {
         if (isOneOf(operation, PermitTable.RELEASE, PermitTable.DOWNGRADE)) {

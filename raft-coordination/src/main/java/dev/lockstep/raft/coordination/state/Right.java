@@ -38,4 +38,21 @@ public record Right(Scope scope, boolean writes, String map, String prefix) {
                 && map.equals(other.map)
                 && other.prefix.startsWith(prefix);
     }
+
+    /** Names the right by the policy builder's method that grants it. The text is not escaped. */
+    public String describe() {
+        return switch (scope) {
+            case KEYS ->
+                    (writes ? "writeKeys" : "readKeys")
+                            + " for '"
+                            + prefix
+                            + "' in map '"
+                            + map
+                            + "'";
+            case NAMES -> (writes ? "use" : "observe") + " for '" + prefix + "'";
+            case OWN_LEASES -> "writeKeys or use, which leases need";
+            case INSPECTION -> "inspect";
+            case REVOCATION -> "revokeLeases";
+        };
+    }
 }

@@ -130,6 +130,12 @@ public final class CombinedMetrics implements RaftMetrics {
     }
 
     @Override
+    public void coordinationStarted(GroupId group) {
+        first.coordinationStarted(group);
+        second.coordinationStarted(group);
+    }
+
+    @Override
     public void leaseLost(GroupId group) {
         first.leaseLost(group);
         second.leaseLost(group);

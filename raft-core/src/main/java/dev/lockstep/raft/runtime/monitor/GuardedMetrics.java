@@ -195,6 +195,15 @@ public final class GuardedMetrics implements RaftMetrics {
     }
 
     @Override
+    public void coordinationStarted(GroupId group) {
+        try {
+            metrics.coordinationStarted(group);
+        } catch (Throwable e) {
+            threw(e);
+        }
+    }
+
+    @Override
     public void leaseLost(GroupId group) {
         try {
             metrics.leaseLost(group);

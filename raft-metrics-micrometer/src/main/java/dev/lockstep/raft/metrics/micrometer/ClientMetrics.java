@@ -25,6 +25,11 @@ final class ClientMetrics implements RaftMetrics {
     }
 
     @Override
+    public void coordinationStarted(GroupId group) {
+        of(group).registerLeaseCounters();
+    }
+
+    @Override
     public void leaseLost(GroupId group) {
         of(group).leaseLost();
     }

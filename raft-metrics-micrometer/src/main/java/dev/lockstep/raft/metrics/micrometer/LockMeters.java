@@ -1,5 +1,6 @@
 package dev.lockstep.raft.metrics.micrometer;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,13 +31,26 @@ final class LockMeters {
                 .record(nanos, TimeUnit.NANOSECONDS);
     }
 
+    /** A counter that first appears with the value 1 shows no increase in Prometheus. */
+    void registerLeaseCounters() {
+        lost();
+        expired();
+    }
+
     void leaseLost() {
-        registered.counter("lockstep.leases.lost", "Leases that this process lost").increment();
+        lost().increment();
     }
 
     void leaseExpired() {
-        registered
-                .counter("lockstep.leases.expired", "Leases that this host expired as the leader")
-                .increment();
+        expired().increment();
+    }
+
+    private Counter lost() {
+        return registered.counter("lockstep.leases.lost", "Leases that this process lost");
+    }
+
+    private Counter expired() {
+        return registered.counter(
+                "lockstep.leases.expired", "Leases that this host expired as the leader");
     }
 }

@@ -252,6 +252,11 @@ public final class MicrometerMetrics implements RaftMetrics, AutoCloseable {
     }
 
     @Override
+    public void coordinationStarted(GroupId group) {
+        of(group, target -> target.locks.registerLeaseCounters());
+    }
+
+    @Override
     public void leaseLost(GroupId group) {
         of(group, target -> target.locks.leaseLost());
     }

@@ -274,8 +274,7 @@ class MicrometerMetricsTest {
         first.peerRefused(Fault.Code.WRONG_PEER);
         first.loopStalled("log");
         first.lockWaited(groups.get(0).id(), "LOCK", true, 1);
-        first.leaseLost(groups.get(0).id());
-        first.leaseExpired(groups.get(0).id());
+        first.coordinationStarted(groups.get(0).id()); // registers the lease counters
 
         List<String> documented =
                 Files.readAllLines(Path.of("../docs/reference/metrics.md")).stream()
