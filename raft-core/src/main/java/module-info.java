@@ -25,7 +25,8 @@ module dev.lockstep.raft.core {
             dev.lockstep.raft.storage,
             dev.lockstep.raft.testkit;
     exports dev.lockstep.raft.runtime.request to
-            dev.lockstep.raft.client;
+            dev.lockstep.raft.client,
+            dev.lockstep.raft.coordination;
 
     uses dev.lockstep.raft.runtime.logging.Loggers.Decorator;
 }

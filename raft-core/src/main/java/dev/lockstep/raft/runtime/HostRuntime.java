@@ -301,7 +301,8 @@ public final class HostRuntime {
         watch.add("end", completionLoop, true);
         watch.add("log", logLoop, false);
         watch.add("read", readLoop, false);
-        applyLoops.watch(watch, completionLoop, stallNanos);
+        // The callback that blocks an apply thread may be blocking the completion loop too.
+        applyLoops.watch(watch, hostLoops.first().loop(), stallNanos);
         watch.start(completionLoop);
     }
 

@@ -3,6 +3,7 @@ package dev.lockstep.raft.coordination.state;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.QuotaUse;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
 import dev.lockstep.raft.spi.PublishingStateMachine;
@@ -17,7 +18,7 @@ import java.util.TreeMap;
  * The state machine of a coordination group. It routes requests to its structures and issues
  * tokens.
  */
-public final class CoordinationMachine implements PublishingStateMachine {
+public final class CoordinationMachine implements PublishingStateMachine, KeepAliveMachine {
     private static final int SNAPSHOT_VERSION = 1;
 
     /** Adds the quota. Used only while there is one, because older versions reject it. */

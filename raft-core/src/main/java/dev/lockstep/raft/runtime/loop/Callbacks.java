@@ -101,16 +101,30 @@ public final class Callbacks implements Executor {
     public void fromLoop(Runnable callback, long resultBytes) {
         if (application == null) {
             callback.run();
-            return;
+        } else {
+            submit(application, callback, resultBytes);
         }
+    }
+
+    /** Like {@link #fromLoop}, but calls the application's executor on the completion loop. */
+    public void fromKeepAliveLoop(Runnable callback, long resultBytes) {
+        Executor target = application;
+        if (target == null) {
+            callback.run();
+        } else {
+            submit(task -> completionLoop.execute(() -> target.execute(task)), callback, resultBytes);
+        }
+    }
+
+    private void submit(Executor executor, Runnable callback, long resultBytes) {
         if (resultBytes <= ResultAccount.SMALL_BYTES) {
-            application.execute(backlog.add(callback, (int) resultBytes));
+            executor.execute(backlog.add(callback, (int) resultBytes));
             return;
         }
         // An executor may run a task and reject it too.
         AtomicLong charged = new AtomicLong(resultBytes);
         results.local().charge(resultBytes);
-        application.execute(
+        executor.execute(
                 () -> {
                     results.local().release(charged.getAndSet(0));
                     callback.run();

@@ -24,6 +24,7 @@ import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.FutureCompletion;
 import dev.lockstep.raft.runtime.request.PendingBytes;
+import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
@@ -52,6 +53,7 @@ public final class GroupHandle implements PendingCall.Group {
     private final RaftOptions options;
     private final ApplyQueue applyQueue;
     private final ProposalValidator validator;
+    private final boolean appliesKeepAlives;
     private final Callbacks callbacks;
     private final GroupView view = new GroupView();
     private final GroupLogger log;
@@ -81,6 +83,7 @@ public final class GroupHandle implements PendingCall.Group {
         this.options = options;
         this.applyQueue = applyQueue;
         this.validator = validator;
+        this.appliesKeepAlives = KeepAliveMachine.class.isAssignableFrom(validator.machineType());
         this.callbacks = callbacks;
         this.pendingBytes = pendingBytes;
         this.admission =
@@ -157,6 +160,11 @@ public final class GroupHandle implements PendingCall.Group {
     @Override
     public boolean inApplyQueue() {
         return applyQueue.isRunningOnCurrentThread();
+    }
+
+    @Override
+    public boolean appliesKeepAlives() {
+        return appliesKeepAlives;
     }
 
     @Override
@@ -410,6 +418,9 @@ public final class GroupHandle implements PendingCall.Group {
             return CompletableFuture.failedFuture(overloaded);
         }
         ClientFuture<Long> ready = readFuture(ReadLevel.LINEARIZABLE, catchUp::reached);
+        if (appliesKeepAlives) {
+            ready.avoidApplyThread(); // applications start their own work from this future
+        }
         barrier(ready, pendingBytes);
         admission.accept(Entry.OVERHEAD_BYTES);
         return ready.future();

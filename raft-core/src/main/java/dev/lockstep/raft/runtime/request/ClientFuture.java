@@ -31,6 +31,11 @@ public final class ClientFuture<T> {
         call.bypassCallbackExecutor();
     }
 
+    /** Keeps the callbacks off the apply thread. Call this before the request starts. */
+    public void avoidApplyThread() {
+        call.avoidApplyThread();
+    }
+
     public CompletableFuture<T> future() {
         return future;
     }

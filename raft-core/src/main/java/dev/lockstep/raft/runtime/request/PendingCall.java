@@ -67,6 +67,11 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
         /** Returns whether the caller is a task of the group's apply queue. */
         boolean inApplyQueue();
 
+        /** Returns whether the group's state machine is a {@link KeepAliveMachine}. */
+        default boolean appliesKeepAlives() {
+            return false;
+        }
+
         GroupId group();
 
         GroupView view();
@@ -90,6 +95,9 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
 
     /** Set before the call starts. */
     private boolean bypassesExecutor;
+
+    /** Set before the call starts. */
+    private boolean avoidsApplyThread;
 
     /** Overrides the route: a proposal that has timed out may still advance in the log. */
     private volatile boolean queuedOnCompletionLoop;
@@ -233,6 +241,11 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
         bypassesExecutor = true;
     }
 
+    /** Delivers a result through the completion loop, even if the host has no executor. */
+    void avoidApplyThread() {
+        avoidsApplyThread = true;
+    }
+
     /** Delivers the result from any thread. The completion must be idempotent. */
     public void deliver(Runnable completion) {
         queuedOnCompletionLoop = true;
@@ -245,10 +258,18 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
             completion.run();
             return;
         }
+        if (avoidsApplyThread && !queuedOnCompletionLoop) {
+            deliver(completion);
+            return;
+        }
         if (delivery == null) {
             DELIVERY.setRelease(this, completion);
         }
-        callbacks.fromLoop(completion, resultBytes);
+        if (group != null && group.appliesKeepAlives() && group.inApplyQueue()) {
+            callbacks.fromKeepAliveLoop(completion, resultBytes);
+        } else {
+            callbacks.fromLoop(completion, resultBytes);
+        }
     }
 
     /** Returns whether any route could need the current thread. */
