@@ -74,8 +74,7 @@ class BlockedCallbackTest {
     }
 
     @Test
-    void groupThatBlocksTheApplyThreadIsIsolatedWhileTheCompletionLoopIsBlocked()
-            throws Exception {
+    void groupThatBlocksTheApplyThreadIsIsolatedWhileTheCompletionLoopIsBlocked() throws Exception {
         start(builder().callbacks(this::execute).stallTimeout(Duration.ofMillis(200)));
         RaftGroup other = host.open("other", new Echo());
         other.awaitReady().join();

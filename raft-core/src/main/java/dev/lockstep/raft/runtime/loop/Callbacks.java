@@ -112,7 +112,10 @@ public final class Callbacks implements Executor {
         if (target == null) {
             callback.run();
         } else {
-            submit(task -> completionLoop.execute(() -> target.execute(task)), callback, resultBytes);
+            submit(
+                    task -> completionLoop.execute(() -> target.execute(task)),
+                    callback,
+                    resultBytes);
         }
     }
 
