@@ -54,11 +54,13 @@
         <!-- Every archive entry carries this time, so that two builds of one commit give the same bytes. -->
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
+        <!-- Only Gradle sees these two, which are Spring Boot 3.5's. The profile "maven" has the build's versions. -->
+        <micrometer.version>1.15.12</micrometer.version>
+        <netty.version>4.1.135.Final</netty.version>
+
         <!-- Libraries -->
         <jspecify.version>1.0.1</jspecify.version>
-        <micrometer.version>1.17.2</micrometer.version>
         <logback.version>1.5.38</logback.version>
-        <netty.version>4.2.18.Final</netty.version>
         <protobuf.version>4.36.2</protobuf.version>
         <slf4j.version>2.0.20</slf4j.version>
         <spring-boot-3.version>3.5.16</spring-boot-3.version>
@@ -517,6 +519,22 @@
     </build>
 
     <profiles>
+        <profile>
+            <!--
+              Active whenever Maven reads this file, also for an application. Gradle ignores JDK activation.
+
+              In Maven an application's BOM overrides our versions. Gradle takes the highest version of each artifact,
+              so our newer line would replace only the artifacts that we use, and mix two lines of one library.
+            -->
+            <id>maven</id>
+            <activation>
+                <jdk>[1,)</jdk>
+            </activation>
+            <properties>
+                <micrometer.version>1.17.2</micrometer.version>
+                <netty.version>4.2.18.Final</netty.version>
+            </properties>
+        </profile>
         <profile>
             <!-- Error Prone, NullAway and Spotless, with CI=true or -Pchecks. They run inside Maven: see .mvn/jvm.config. -->
             <id>checks</id>
