@@ -121,6 +121,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
 
     @Override
     public void start(RaftHost host) throws IOException {
+        requireGson();
         NodeId node = host.identity().node();
         InetAddress bind = InetAddress.getByName(listen.host());
         String name = advertisedName(bind);
@@ -171,6 +172,19 @@ public final class AdminServer implements HostExtension, AutoCloseable {
                     "{}: the admin token and backups cross the network unencrypted; set admin.tls.*"
                             + " unless the network is trusted",
                     node);
+        }
+    }
+
+    /** The API needs records, which came with Gson 2.10, and strict parsing, from 2.11. */
+    private static void requireGson() throws IOException {
+        try {
+            Class.forName("com.google.gson.Strictness", false, AdminServer.class.getClassLoader());
+        } catch (ClassNotFoundException e) {
+            throw new IOException(
+                    "The admin endpoint needs Gson 2.11 or later, but the application has an older"
+                            + " one or none. Declare com.google.code.gson:gson as a direct"
+                            + " dependency, so that another library does not choose its version.",
+                    e);
         }
     }
 
