@@ -16,6 +16,8 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -122,6 +124,42 @@ class NotificationsTest {
         subscriber.call("SUBSCRIBE", key);
         two.group().close();
         assertThatThrownBy(subscriber::receive).isInstanceOf(EOFException.class);
+    }
+
+    @Test
+    void resp3SubscriberReceivesPushesAndRunsCommands() throws IOException {
+        String channel = "__keyevent@0__:set";
+        String message = "3|$7|message|$18|" + channel + "|$1|k|";
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), two.redisPort())) {
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            assertThat(
+                            exchange(
+                                    socket,
+                                    "HELLO 3|GET k|SUBSCRIBE " + channel + "|GET k|PING|",
+                                    "+PONG|"))
+                    .endsWith("*0|_|>3|$9|subscribe|$18|" + channel + "|:1|_|+PONG|");
+            writer.call("SET", "k", "v");
+            assertThat(exchange(socket, "", "|k|")).isEqualTo(">" + message);
+
+            assertThat(exchange(socket, "GET x|HELLO 2|GET x|", "context|"))
+                    .startsWith("_|*14|")
+                    .contains("-ERR Can't execute 'get'");
+            writer.call("SET", "k", "v");
+            assertThat(exchange(socket, "", "|k|")).isEqualTo("*" + message);
+        }
+    }
+
+    /** Sends inline commands and reads up to the given end. A '|' stands for a line end. */
+    private static String exchange(Socket socket, String commands, String end) throws IOException {
+        socket.getOutputStream()
+                .write(commands.replace("|", "\r\n").getBytes(StandardCharsets.UTF_8));
+        String replies = "";
+        while (!replies.endsWith(end)) {
+            int next = socket.getInputStream().read();
+            assertThat(next).as("the byte after %s", replies).isNotNegative();
+            replies = (replies + (char) next).replace("\r\n", "|");
+        }
+        return replies;
     }
 
     @Test

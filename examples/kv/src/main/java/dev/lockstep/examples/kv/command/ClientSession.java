@@ -1,6 +1,7 @@
 package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.protocol.RespVersion;
 import dev.lockstep.raft.model.Payload;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -15,6 +16,7 @@ public final class ClientSession {
     private final Authentication authentication;
     private final Subscriber subscriber;
     private Payload name = Payload.EMPTY;
+    private RespVersion protocol = RespVersion.RESP2;
 
     /**
      * Written by the thread that completes a write, before the reply is sent. Read by later
@@ -98,6 +100,19 @@ public final class ClientSession {
         name = wanted;
     }
 
+    public RespVersion protocol() {
+        return protocol;
+    }
+
+    void useProtocol(RespVersion version) {
+        protocol = version;
+    }
+
+    /** Returns whether the client could not tell a reply from a message, as in RESP2. */
+    boolean expectsOnlyMessages() {
+        return protocol == RespVersion.RESP2 && subscriber.isSubscribed();
+    }
+
     public Authentication authentication() {
         return authentication;
     }
@@ -111,6 +126,7 @@ public final class ClientSession {
         transaction().reset();
         subscriber.reset();
         authentication.reset();
+        protocol = RespVersion.RESP2;
         name = Payload.EMPTY;
     }
 }

@@ -17,6 +17,21 @@ import java.util.Set;
 public final class CommandTable {
     private static final int MAX_ECHOED_CHARS = 128;
 
+    /**
+     * These get their own error. After "unknown command" or NOSCRIPT, clients try another variant,
+     * and Redisson does so without end.
+     */
+    private static final Set<String> SCRIPTING =
+            Set.of(
+                    "eval",
+                    "eval_ro",
+                    "evalsha",
+                    "evalsha_ro",
+                    "script",
+                    "fcall",
+                    "fcall_ro",
+                    "function");
+
     private final Map<String, CommandSpec> specs = new HashMap<>();
     private final Set<String> containers = new HashSet<>();
 
@@ -76,7 +91,9 @@ public final class CommandTable {
             if (!spec.acceptsCount(args.size())) {
                 throw CommandException.wrongArity(spec.name());
             }
-            session.subscriber().check(spec.name());
+            if (session.expectsOnlyMessages()) {
+                session.subscriber().check(spec.name());
+            }
             return session.transaction().accept(spec, args);
         } catch (CommandException refusal) {
             return session.transaction().reject(args.lower(0), refusal.error());
@@ -101,6 +118,10 @@ public final class CommandTable {
         }
         CommandSpec spec = name.indexOf('|') >= 0 ? null : specs.get(name);
         if (spec == null) {
+            if (SCRIPTING.contains(name)) {
+                throw new CommandException(
+                        "ERR scripting is not supported by this server; use a transaction or CAS");
+            }
             throw isContainer ? CommandException.wrongArity(name) : unknown(args);
         }
         return spec;

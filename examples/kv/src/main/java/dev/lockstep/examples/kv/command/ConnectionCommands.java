@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.command;
 
 import dev.lockstep.examples.kv.protocol.Arguments;
 import dev.lockstep.examples.kv.protocol.CommandException;
+import dev.lockstep.examples.kv.protocol.RespVersion;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.examples.kv.value.Integers;
 import dev.lockstep.raft.model.Payload;
@@ -11,7 +12,6 @@ import java.util.OptionalLong;
 /** Commands that affect only the client's own connection. */
 final class ConnectionCommands {
     private static final String FAST = "fast";
-    private static final long RESP2 = 2;
 
     private ConnectionCommands() {}
 
@@ -46,7 +46,7 @@ final class ConnectionCommands {
         if (args.size() > 2) {
             throw CommandException.wrongArity("ping");
         }
-        if (session.subscriber().isSubscribed()) {
+        if (session.expectsOnlyMessages()) {
             Reply text = args.size() == 1 ? Reply.bulk("") : new Reply.Bulk(args.bytes(1));
             return answer(new Reply.Array(List.of(Reply.bulk("pong"), text)));
         }
@@ -61,27 +61,26 @@ final class ConnectionCommands {
     }
 
     private static Step hello(Arguments args, ClientSession session) {
+        RespVersion protocol = session.protocol();
         if (args.size() > 1) {
             OptionalLong version = Integers.parse(args.bytes(1));
             if (version.isEmpty()) {
                 throw new CommandException(
                         "ERR Protocol version is not an integer or out of range");
             }
-            // Clients that prefer RESP3 fall back to RESP2 only on this error code.
-            if (version.getAsLong() != RESP2) {
-                throw new CommandException("NOPROTO unsupported protocol version");
-            }
+            protocol = RespVersion.of(version.getAsLong());
         }
         applyHelloOptions(args, session);
+        session.useProtocol(protocol);
         return answer(
-                new Reply.Array(
+                Reply.map(
                         List.of(
                                 Reply.bulk("server"),
                                 Reply.bulk("redis"),
                                 Reply.bulk("version"),
                                 Reply.bulk(InfoReport.REDIS_VERSION),
                                 Reply.bulk("proto"),
-                                Reply.of(RESP2),
+                                Reply.of(protocol.number()),
                                 Reply.bulk("id"),
                                 Reply.of(session.id()),
                                 Reply.bulk("mode"),
@@ -109,7 +108,7 @@ final class ConnectionCommands {
         }
         if (!session.authentication().isComplete()) {
             throw new CommandException(
-                    "NOAUTH Authentication required. Use AUTH, or HELLO 2 AUTH <user> <pass>.");
+                    "NOAUTH Authentication required. Use AUTH, or HELLO <version> AUTH <user> <pass>.");
         }
         session.rename(name);
     }

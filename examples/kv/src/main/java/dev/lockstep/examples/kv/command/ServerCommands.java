@@ -61,12 +61,12 @@ final class ServerCommands {
                         2,
                         ADMIN,
                         (args, session) -> new Step.Immediate(Reply.of(count))),
-                // redis-cli requests this at startup for its hints, and accepts an empty list.
+                // redis-cli requests this at startup for its hints, and accepts an empty map.
                 CommandSpec.of(
                         "command|docs",
                         -2,
                         ADMIN,
-                        (args, session) -> new Step.Immediate(new Reply.Array(List.of()))));
+                        (args, session) -> new Step.Immediate(Reply.map(List.of()))));
     }
 
     private static boolean isSub(CommandSpec spec) {
@@ -78,7 +78,7 @@ final class ServerCommands {
                 List.of(
                         Reply.bulk(spec.name()),
                         Reply.of(spec.arity()),
-                        new Reply.Array(spec.flags().stream().map(Reply.Status::new).toList()),
+                        Reply.set(spec.flags().stream().map(Reply.Status::new).toList()),
                         Reply.of(spec.firstKey()),
                         Reply.of(spec.lastKey()),
                         Reply.of(spec.keyStep())));
@@ -89,7 +89,8 @@ final class ServerCommands {
         for (int i = 1; i < args.size(); i++) {
             sections.add(args.lower(i));
         }
-        return new Step.Immediate(Reply.bulk(InfoReport.text(session.serverContext(), sections)));
+        String text = InfoReport.text(session.serverContext(), sections);
+        return new Step.Immediate(new Reply.Verbatim(Payload.of(text)));
     }
 
     private static Step configSet(Arguments args) {
@@ -159,6 +160,6 @@ final class ServerCommands {
                     pairs.add(Reply.bulk(name));
                     pairs.add(Reply.bulk(value));
                 });
-        return new Step.Immediate(new Reply.Array(pairs));
+        return new Step.Immediate(Reply.map(pairs));
     }
 }

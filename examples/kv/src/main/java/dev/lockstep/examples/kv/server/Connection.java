@@ -8,6 +8,7 @@ import dev.lockstep.examples.kv.protocol.ClientRequest;
 import dev.lockstep.examples.kv.protocol.ErrorReplies;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
 import dev.lockstep.examples.kv.protocol.RequestMemory;
+import dev.lockstep.examples.kv.protocol.RespVersion;
 import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.OutcomeUnknown;
@@ -234,7 +235,10 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
         long transactionBytes = session.transaction().memoryBytes();
         while (hasNextRequest() && next.size() < MAX_BATCH_REQUESTS && !next.isClosed()) {
             int weight = waiting.element().logBytes();
-            if (next.size() > 0 && bytes + weight > maxBatchBytes) {
+            // The protocol changes only when all earlier replies have been written, because
+            // notifications use the new version at once.
+            boolean setsProtocol = RespVersion.mayBeChangedBy(waiting.element());
+            if (next.size() > 0 && (setsProtocol || bytes + weight > maxBatchBytes)) {
                 break;
             }
             bytes += weight;
@@ -244,8 +248,9 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
             Step step = stepOf(request);
             if (step instanceof Step.Immediate known) {
                 answerBytes += known.reply().maxBytes();
+                // An error would hide from the client that the protocol has changed.
                 step =
-                        replies.fits(answerBytes)
+                        setsProtocol || replies.fits(answerBytes)
                                 ? step
                                 : session.transaction().drop(request.command(), ReplyMemory.FULL);
             }
@@ -254,6 +259,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                 break; // the rest can be answered once the client has read these replies
             }
         }
+        next.replyIn(session.protocol());
         // EXEC moves the queued commands into the batch.
         batchBytes += Math.max(0, transactionBytes - session.transaction().memoryBytes());
         session.serverContext().commands().addAndGet(next.size());
@@ -435,7 +441,8 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                 disconnect("it reads its notifications too slowly");
             }
             if (!closing) {
-                ByteBuf out = Unpooled.wrappedBuffer(reply.encode());
+                Reply push = reply instanceof Reply.Array parts ? Reply.push(parts.all()) : reply;
+                ByteBuf out = Unpooled.wrappedBuffer(session.protocol().encode(push));
                 long bytes = out.readableBytes();
                 replies.add(bytes);
                 unsentBytes += bytes;

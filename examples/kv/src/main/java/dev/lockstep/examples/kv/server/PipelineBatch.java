@@ -3,9 +3,11 @@ package dev.lockstep.examples.kv.server;
 import dev.lockstep.examples.kv.command.ClientSession;
 import dev.lockstep.examples.kv.command.Step;
 import dev.lockstep.examples.kv.protocol.ReplyMemory;
+import dev.lockstep.examples.kv.protocol.RespVersion;
 import dev.lockstep.examples.kv.store.Operation;
 import dev.lockstep.examples.kv.store.Read;
 import dev.lockstep.examples.kv.store.Reply;
+import dev.lockstep.examples.kv.store.Transaction;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -17,10 +19,12 @@ import java.util.concurrent.CompletableFuture;
  * The requests of one connection that are in flight together, and how many of them have been
  * answered.
  *
- * <p>A deferred step, or one that closes the connection, is always the last in its batch.
+ * <p>A deferred step, or one that closes the connection, is always the last in its batch. A step
+ * that changes the protocol version is always the first.
  */
 final class PipelineBatch {
     private final List<Step> steps = new ArrayList<>();
+    private RespVersion protocol = RespVersion.RESP2;
     private int answered;
 
     /**
@@ -31,6 +35,10 @@ final class PipelineBatch {
 
     void add(Step step) {
         steps.add(step);
+    }
+
+    void replyIn(RespVersion version) {
+        protocol = version;
     }
 
     int size() {
@@ -76,7 +84,11 @@ final class PipelineBatch {
                 append(closing.reply(), out);
             } else if (next.hasNext()) {
                 ByteBuffer reply = next.next();
-                out.writeBytes(step instanceof Step.Run run ? run.onReply().apply(reply) : reply);
+                if (step instanceof Step.Run run) {
+                    append(run.operation(), run.onReply().apply(reply), out);
+                } else {
+                    out.writeBytes(reply);
+                }
             } else {
                 return;
             }
@@ -92,7 +104,7 @@ final class PipelineBatch {
         if (operations.isEmpty() && last() instanceof Step.Deferred later) {
             return later.query()
                     .get()
-                    .thenApply(reply -> memory.reserve(List.of(reply.encode()), false));
+                    .thenApply(reply -> memory.reserve(List.of(protocol.encode(reply)), false));
         }
         boolean writes = ReplicatedStore.hasWrites(operations);
         return store.run(operations, session).thenApply(replies -> memory.reserve(replies, writes));
@@ -128,7 +140,16 @@ final class PipelineBatch {
         }
     }
 
-    private static void append(Reply reply, ByteBuf out) {
-        out.writeBytes(reply.encode());
+    private void append(Operation operation, ByteBuffer reply, ByteBuf out) {
+        // EXEC converts its own elements, because a queued HELLO changes the version between them.
+        if (protocol == RespVersion.RESP2 || operation instanceof Transaction) {
+            out.writeBytes(reply);
+        } else {
+            protocol.convert(operation, reply, out::writeBytes);
+        }
+    }
+
+    private void append(Reply reply, ByteBuf out) {
+        out.writeBytes(protocol.encode(reply));
     }
 }

@@ -4,7 +4,7 @@ import dev.lockstep.raft.model.Payload;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** A reply in version 2 of the Redis protocol (RESP2). */
+/** A reply in the Redis protocol. The encoding is RESP2 unless a method names RESP3. */
 public sealed interface Reply {
     /** An upper bound on the encoded size of an integer, a length prefix or nil. */
     int SHORT_BYTES = 32;
@@ -12,7 +12,11 @@ public sealed interface Reply {
     /** Appends the encoded reply. */
     void writeTo(WireWriter out);
 
-    /** Returns an upper bound on the bytes that {@link #writeTo} appends. */
+    default void writeResp3To(WireWriter out) {
+        writeTo(out);
+    }
+
+    /** Returns an upper bound on the encoded size in either version. */
     default long maxBytes() {
         return SHORT_BYTES;
     }
@@ -20,6 +24,12 @@ public sealed interface Reply {
     default ByteBuffer encode() {
         WireWriter out = new WireWriter();
         writeTo(out);
+        return out.toPayload().asByteBuffer();
+    }
+
+    default ByteBuffer encodeResp3() {
+        WireWriter out = new WireWriter();
+        writeResp3To(out);
         return out.toPayload().asByteBuffer();
     }
 
@@ -41,6 +51,19 @@ public sealed interface Reply {
 
     static Reply bulk(String text) {
         return new Bulk(Payload.of(text));
+    }
+
+    static Reply map(List<? extends Reply> keysAndValues) {
+        return new Aggregate('%', keysAndValues.size() / 2, new Array(keysAndValues));
+    }
+
+    static Reply set(List<? extends Reply> members) {
+        return new Aggregate('~', members.size(), new Array(members));
+    }
+
+    /** Returns a message that RESP3 clients can tell from the reply to a command. */
+    static Reply push(List<? extends Reply> parts) {
+        return new Aggregate('>', parts.size(), new Array(parts));
     }
 
     /** Returns an error reply. Clients interpret the first word of the text as the error code. */
@@ -103,6 +126,27 @@ public sealed interface Reply {
         }
     }
 
+    /** Text for people to read: a verbatim string in RESP3, and a bulk string in RESP2. */
+    record Verbatim(Payload text) implements Reply {
+        private static final String FORMAT = "txt:";
+
+        @Override
+        public long maxBytes() {
+            return (long) SHORT_BYTES + text.size();
+        }
+
+        @Override
+        public void writeTo(WireWriter out) {
+            new Bulk(text).writeTo(out);
+        }
+
+        @Override
+        public void writeResp3To(WireWriter out) {
+            out.putByte('=').putRaw(Integer.toString(FORMAT.length() + text.size())).putRaw("\r\n");
+            out.putRaw(FORMAT).putRaw(text).putRaw("\r\n");
+        }
+    }
+
     /** The null bulk string. */
     record Nil() implements Reply {
         private static final Nil ONE = new Nil();
@@ -110,6 +154,11 @@ public sealed interface Reply {
         @Override
         public void writeTo(WireWriter out) {
             out.putRaw("$-1\r\n");
+        }
+
+        @Override
+        public void writeResp3To(WireWriter out) {
+            out.putRaw("_\r\n");
         }
     }
 
@@ -128,6 +177,35 @@ public sealed interface Reply {
         public void writeTo(WireWriter out) {
             out.putByte('*').putRaw(Integer.toString(all.size())).putRaw("\r\n");
             all.forEach(reply -> reply.writeTo(out));
+        }
+
+        @Override
+        public void writeResp3To(WireWriter out) {
+            new Aggregate('*', all.size(), this).writeResp3To(out);
+        }
+    }
+
+    /**
+     * A map, set or push in RESP3, and an array in RESP2.
+     *
+     * @param type the first byte in RESP3
+     * @param count the number of elements, or of pairs in a map
+     */
+    record Aggregate(char type, int count, Array elements) implements Reply {
+        @Override
+        public long maxBytes() {
+            return elements.maxBytes();
+        }
+
+        @Override
+        public void writeTo(WireWriter out) {
+            elements.writeTo(out);
+        }
+
+        @Override
+        public void writeResp3To(WireWriter out) {
+            out.putByte(type).putRaw(Integer.toString(count)).putRaw("\r\n");
+            elements.all().forEach(reply -> reply.writeResp3To(out));
         }
     }
 

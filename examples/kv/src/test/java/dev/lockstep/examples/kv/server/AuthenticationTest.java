@@ -101,6 +101,16 @@ class AuthenticationTest {
     }
 
     @Test
+    void helloSelectsResp3OnlyWithThePassword() {
+        assertThat(call("HELLO 3")).startsWith("-NOAUTH");
+        assertThat(call("HELLO 3 AUTH default x")).startsWith("-WRONGPASS");
+        assertThat(call("AUTH secret\r\nGET k")).isEqualTo("+OK\r\n$-1\r\n");
+        assertThat(call("RESET\r\nHELLO 3 AUTH default secret SETNAME a"))
+                .startsWith("+RESET\r\n%7");
+        assertThat(call("CLIENT GETNAME\r\nGET k")).isEqualTo("$1\r\na\r\n_\r\n");
+    }
+
+    @Test
     void largeRequestMayFollowAuthInOnePipeline() {
         assertThat(call("AUTH secret\r\n" + largeSet())).isEqualTo("+OK\r\n+OK\r\n");
         assertThat(isOpenAfterTimeout()).isTrue();

@@ -84,7 +84,7 @@ class ClientsTest {
     }
 
     @Test
-    void lettuceFallsBackToResp2AndWorks() throws Exception {
+    void lettuceWorksInResp3() throws Exception {
         RedisClient client =
                 RedisClient.create(
                         RedisURI.builder()
@@ -95,6 +95,8 @@ class ClientsTest {
         try (StatefulRedisConnection<String, String> connection = client.connect()) {
             var commands = connection.sync();
             assertThat(commands.ping()).isEqualTo("PONG");
+            assertThat(commands.info("server")).startsWith("# Server");
+            assertThat(commands.configGet("databases")).containsEntry("databases", "1");
             assertThat(commands.clientGetname()).isEqualTo("test");
             assertThat(commands.set("k", "v", SetArgs.Builder.px(100_000))).isEqualTo("OK");
             assertThat(commands.setGet("k", "w")).isEqualTo("v");
@@ -120,7 +122,7 @@ class ClientsTest {
         assertThat(cli("--scan")).isEqualTo("k\n");
         assertThat(cli("NONSENSE")).startsWith("ERR unknown command 'NONSENSE'");
         assertThat(cli("RAFT.STATUS")).contains("role\nleader\n");
-        assertThat(cli("-3", "GET", "k")).contains("NOPROTO");
+        assertThat(cli("-3", "GET", "k")).isEqualTo("a b\n");
     }
 
     private String cli(String... words) throws IOException, InterruptedException {

@@ -3,14 +3,8 @@ package dev.lockstep.examples.kv.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.examples.kv.store.KvStore;
-import dev.lockstep.examples.kv.store.Reply;
 import dev.lockstep.examples.kv.store.Transaction;
-import dev.lockstep.examples.kv.store.WireWriter;
-import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -34,17 +28,7 @@ class TransactionCommandsTest {
     }
 
     private String run(String script) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-            socket.setSoTimeout(30_000);
-            WireWriter out = new WireWriter();
-            for (String command : (script + ";QUIT").split(";", -1)) {
-                new Reply.Array(Arrays.stream(command.split(" ")).map(Reply::bulk).toList())
-                        .writeTo(out);
-            }
-            socket.getOutputStream().write(out.toPayload().toByteArray());
-            String replies = Payload.wrap(socket.getInputStream().readAllBytes()).asString();
-            return replies.replace("\r\n", "|").replaceFirst("\\+OK\\|$", "");
-        }
+        return RawPipeline.run(server.port(), script);
     }
 
     @Test
