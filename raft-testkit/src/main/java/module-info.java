@@ -19,6 +19,7 @@ module dev.lockstep.raft.testkit {
     exports dev.lockstep.raft.testkit.report;
     exports dev.lockstep.raft.testkit.scenario;
     exports dev.lockstep.raft.testkit.sim;
+    exports dev.lockstep.raft.testkit.upgrade;
 
     provides dev.lockstep.raft.runtime.logging.Loggers.Decorator with
             dev.lockstep.raft.testkit.logging.QuietLogging;

@@ -50,7 +50,8 @@ public final class Values {
         return Arrays.equals(first, second);
     }
 
-    private static boolean isBinary(@Nullable Object value) {
+    /** Returns whether a value is a payload that is not printable UTF-8 text. */
+    public static boolean isBinary(@Nullable Object value) {
         if (!(value instanceof Payload payload)) {
             return false;
         }

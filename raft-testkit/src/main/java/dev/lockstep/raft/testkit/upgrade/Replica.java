@@ -1,0 +1,96 @@
+package dev.lockstep.raft.testkit.upgrade;
+
+import dev.lockstep.raft.model.LogPosition;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.DurableStateMachine;
+import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.SnapshotSource;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.diagnosis.Output;
+import dev.lockstep.raft.testkit.diagnosis.Values;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+
+/** Drives one instance of a state machine, and reports its exceptions as failed assertions. */
+final class Replica {
+    // Results can contain positions and timestamps, so existing recordings depend on these values.
+    private static final long TERM = 1;
+    private static final long START_MILLIS = 1_700_000_000_000L;
+    private static final long STEP_MILLIS = 1000;
+
+    private final StateMachine machine;
+    private long index;
+
+    Replica(StateMachine machine) {
+        this.machine = machine;
+        if (machine instanceof DurableStateMachine durable) {
+            call("open()", durable::open);
+        }
+    }
+
+    Output apply(Payload payload) {
+        index++;
+        var command =
+                new Command(
+                        new LogPosition(TERM, index), START_MILLIS + index * STEP_MILLIS, payload);
+        return call(
+                Values.command(command),
+                () -> {
+                    Output output = Output.of(machine, command, EventSink.DISCARD);
+                    commit();
+                    return output;
+                });
+    }
+
+    Output query(Payload query) {
+        return call(
+                "query " + Values.show(query), () -> new Output(machine.query(query), List.of()));
+    }
+
+    Payload snapshot() {
+        return call(
+                "snapshot()",
+                () -> {
+                    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+                    SnapshotSource source = machine.snapshot();
+                    try {
+                        source.writeTo(new DataOutputStream(bytes));
+                    } finally {
+                        source.close();
+                    }
+                    return Payload.wrap(bytes.toByteArray());
+                });
+    }
+
+    void restore(Payload snapshot, long snapshotIndex) {
+        index = snapshotIndex;
+        call(
+                "restore()",
+                () -> {
+                    machine.restore(
+                            new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
+                    commit();
+                    return machine;
+                });
+    }
+
+    private void commit() throws IOException {
+        if (machine instanceof DurableStateMachine durable) {
+            durable.commit(List.of());
+        }
+    }
+
+    static <T> T call(String name, Callable<T> method) {
+        try {
+            return method.call();
+        } catch (Exception e) {
+            throw new AssertionError(name + " threw " + e, e);
+        }
+    }
+}

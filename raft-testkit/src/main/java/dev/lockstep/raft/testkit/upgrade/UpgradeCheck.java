@@ -1,0 +1,202 @@
+package dev.lockstep.raft.testkit.upgrade;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.upgrade.Recording.Call;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Checks that a state machine still reads the commands and snapshots of earlier releases. Call
+ * {@link #record} once per release and commit the file; call {@link #verify} in every build.
+ *
+ * <p>The check sees only what the samples store. Include every kind of command, and give each field
+ * a distinct value that is not its default. This class is not thread-safe.
+ *
+ * @param <C> the type of commands
+ * @param <Q> the type of queries
+ */
+public final class UpgradeCheck<C, Q> {
+    private static final String SUFFIX = ".recording";
+    private static final Pattern RELEASE = Pattern.compile("\\w[\\w.+-]*");
+
+    private final Supplier<? extends StateMachine> factory;
+    private final Codecs<C, Q, ?> codecs;
+    private final List<Payload> commands = new ArrayList<>();
+    private final List<Payload> queries = new ArrayList<>();
+    private final Set<String> changedFormats = new HashSet<>();
+
+    private UpgradeCheck(Supplier<? extends StateMachine> factory, Codecs<C, Q, ?> codecs) {
+        this.factory = Objects.requireNonNull(factory, "factory");
+        this.codecs = Objects.requireNonNull(codecs, "codecs");
+    }
+
+    /**
+     * Creates a check whose samples are payloads, and whose results must keep their exact bytes.
+     *
+     * @param factory returns a new instance each time; a durable one needs its own empty store
+     */
+    public static UpgradeCheck<Payload, Payload> of(Supplier<? extends StateMachine> factory) {
+        Codec<Payload> bytes = Codec.of(payload -> payload, payload -> payload);
+        return of(factory, new Codecs<>(bytes, bytes, bytes));
+    }
+
+    /**
+     * Creates a check with typed samples. It also finds values that the command codec drops, and
+     * accepts a result that differs only in its encoding.
+     *
+     * @param factory returns a new instance each time; a durable one needs its own empty store
+     */
+    public static <C, Q> UpgradeCheck<C, Q> of(
+            Supplier<? extends StateMachine> factory, Codecs<C, Q, ?> codecs) {
+        return new UpgradeCheck<>(factory, codecs);
+    }
+
+    /** Adds commands for {@link #record}, which applies them before and after the snapshot. */
+    @SafeVarargs
+    public final UpgradeCheck<C, Q> commands(C... samples) {
+        for (C sample : samples) {
+            commands.add(codecs.commands().encode(sample));
+        }
+        return this;
+    }
+
+    /** Adds queries for {@link #record}, which runs them on the state of the snapshot. */
+    @SafeVarargs
+    public final UpgradeCheck<C, Q> queries(Q... samples) {
+        for (Q sample : samples) {
+            queries.add(codecs.queries().encode(sample));
+        }
+        return this;
+    }
+
+    /**
+     * Compares only results, events and queries with a release, and not the values in its stored
+     * bytes. Use this after dropping a field on purpose or changing a binary format, and for
+     * snapshots whose bytes vary. The release's recording must contain queries.
+     */
+    public UpgradeCheck<C, Q> allowFormatChange(String release) {
+        changedFormats.add(fileName(release));
+        return this;
+    }
+
+    /**
+     * Writes the samples, their results and a snapshot to {@code RELEASE.recording}.
+     *
+     * @param directory the directory of recordings, which is created if necessary
+     * @param release a name such as {@code 1.4.0}
+     * @throws IllegalStateException if there are no commands, or the release is already recorded
+     * @throws AssertionError if the current code fails its own recording; nothing is written
+     * @throws UncheckedIOException if the file cannot be written
+     */
+    public void record(Path directory, String release) {
+        Path file = directory.resolve(fileName(release));
+        if (commands.isEmpty()) {
+            throw new IllegalStateException("nothing to record: add samples with commands()");
+        }
+        if (Files.exists(file)) {
+            throw new IllegalStateException(
+                    file + " exists and was kept. Delete it only if that release never shipped.");
+        }
+        Replica replica = new Replica(factory.get());
+        List<Call> before = applyCommands(replica);
+        List<Call> answers = queries.stream().map(q -> new Call(q, replica.query(q))).toList();
+        Payload snapshot = replica.snapshot();
+        Recording recording = new Recording(before, answers, snapshot, applyCommands(replica));
+        check(file, recording, "was not written, because the current code cannot reproduce it");
+        try {
+            Files.createDirectories(directory);
+            Files.writeString(file, recording.format(), StandardOpenOption.CREATE_NEW);
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot write " + file, e);
+        }
+    }
+
+    /**
+     * Checks the current code against every recording in a directory. It replays the commands in
+     * one new instance and restores the snapshot in another. Both must give the recorded results
+     * and events, and keep the recorded values in their own snapshots.
+     *
+     * @throws AssertionError if they do not, a recording is damaged, or there is none
+     * @throws UncheckedIOException if a file cannot be read
+     */
+    public void verify(Path directory) {
+        try {
+            List<Path> files = recordingsIn(directory);
+            if (files.isEmpty()) {
+                throw new AssertionError(
+                        directory.toAbsolutePath()
+                                + " has no recording, so nothing was checked. Call record() with"
+                                + " the code of the last release, and commit the file.");
+            }
+            for (Path file : files) {
+                check(file, read(file), "shows that this code cannot safely replace that release");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException("cannot read the recordings in " + directory, e);
+        }
+    }
+
+    private List<Call> applyCommands(Replica replica) {
+        List<Call> calls = new ArrayList<>();
+        commands.forEach(command -> calls.add(new Call(command, replica.apply(command))));
+        return calls;
+    }
+
+    private void check(Path file, Recording recording, String meaning) {
+        boolean comparesValues = !changedFormats.contains(String.valueOf(file.getFileName()));
+        if (!comparesValues && recording.queries().isEmpty()) {
+            throw new AssertionError(
+                    file
+                            + " has no queries, so allowFormatChange would leave its state"
+                            + " unchecked. Record that release again with queries().");
+        }
+        try {
+            new Verification(recording, factory, codecs, comparesValues).run();
+        } catch (AssertionError e) {
+            throw new AssertionError(file + " " + meaning + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static Recording read(Path file) throws IOException {
+        try {
+            return Recording.parse(Files.readString(file, ISO_8859_1));
+        } catch (IllegalArgumentException e) {
+            throw new AssertionError(
+                    file + " is damaged: " + e.getMessage() + ". Restore it from version control.",
+                    e);
+        }
+    }
+
+    private static List<Path> recordingsIn(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            return List.of();
+        }
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.filter(file -> file.toString().endsWith(SUFFIX)).sorted().toList();
+        }
+    }
+
+    private static String fileName(String release) {
+        if (!RELEASE.matcher(release).matches()) {
+            throw new IllegalArgumentException(
+                    "a release name must be usable as a file name, like 1.4.0: '" + release + "'");
+        }
+        return release + SUFFIX;
+    }
+}

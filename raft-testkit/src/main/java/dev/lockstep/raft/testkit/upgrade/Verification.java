@@ -1,0 +1,112 @@
+package dev.lockstep.raft.testkit.upgrade;
+
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.spi.StateMachine;
+import dev.lockstep.raft.testkit.diagnosis.Output;
+import dev.lockstep.raft.testkit.diagnosis.Values;
+import dev.lockstep.raft.testkit.upgrade.Recording.Call;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Compares the current code with one recording, along both paths by which a replica recovers:
+ * replaying the log, and restoring the snapshot.
+ *
+ * @param comparesValues whether the values in stored bytes are compared, in addition to behavior
+ */
+record Verification(
+        Recording recording,
+        Supplier<? extends StateMachine> factory,
+        Codecs<?, ?, ?> codecs,
+        boolean comparesValues) {
+
+    /** Throws an {@link AssertionError} at the first difference. */
+    void run() {
+        Replica replayed = new Replica(factory.get());
+        apply(replayed, recording.before(), "in a new instance");
+        Payload fromLog = continueFromSnapshotIndex(replayed, "after replaying the commands");
+
+        Replica restored = new Replica(factory.get());
+        restored.restore(recording.snapshot(), recording.before().size());
+        Payload fromSnapshot = continueFromSnapshotIndex(restored, "after restoring the snapshot");
+
+        if (comparesValues
+                && (StoredValues.lost(fromLog, fromSnapshot).isPresent()
+                        || StoredValues.lost(fromSnapshot, fromLog).isPresent())) {
+            throw new AssertionError(
+                    "replaying the commands and restoring the snapshot give different states, so"
+                            + " replicas would diverge"
+                            + Values.difference("replayed", fromLog, "restored", fromSnapshot));
+        }
+    }
+
+    /** Checks the state and the remaining commands, and returns the state before those commands. */
+    private Payload continueFromSnapshotIndex(Replica replica, String when) {
+        for (Call query : recording.queries()) {
+            compare("query", query, replica.query(query.input()), when);
+        }
+        Payload snapshot = replica.snapshot();
+        requireValues("the state " + when, recording.snapshot(), snapshot);
+        apply(replica, recording.after(), when);
+        return snapshot;
+    }
+
+    private void apply(Replica replica, List<Call> commands, String when) {
+        for (Call command : commands) {
+            Output output = replica.apply(command.input());
+            requireValues(
+                    "a decoded command",
+                    command.input(),
+                    rewrite(codecs.commands(), command.input()));
+            compare("command", command, output, when);
+        }
+    }
+
+    private void compare(String kind, Call call, Output actual, String when) {
+        String name = kind + " " + Values.show(call.input());
+        Output recorded = call.output();
+        if (!recorded.result().equals(actual.result())) {
+            // A result type may have gained a field, which changes the bytes but not the meaning.
+            if (!rewrite(codecs.results(), recorded.result()).equals(actual.result())) {
+                throw new AssertionError(
+                        name
+                                + " has a different result "
+                                + when
+                                + difference(recorded.result(), actual.result()));
+            }
+            requireValues("the result of " + name, recorded.result(), actual.result());
+        }
+        if (!recorded.events().equals(actual.events())) {
+            throw new AssertionError(
+                    name
+                            + " publishes different events "
+                            + when
+                            + difference(recorded.shownEvents(), actual.shownEvents()));
+        }
+    }
+
+    private void requireValues(String subject, Payload recorded, Payload actual) {
+        Optional<String> lost =
+                comparesValues ? StoredValues.lost(recorded, actual) : Optional.empty();
+        if (lost.isPresent()) {
+            throw new AssertionError(
+                    subject
+                            + " does not keep the recorded data: "
+                            + lost.get()
+                            + difference(recorded, actual)
+                            + "\n  If the change is intended, call allowFormatChange.");
+        }
+    }
+
+    private static <T> Payload rewrite(Codec<T> codec, Payload payload) {
+        return Replica.call(
+                "the codec of " + Values.show(payload), () -> codec.encode(codec.decode(payload)));
+    }
+
+    private static String difference(Object recorded, Object actual) {
+        return Values.difference("recorded", recorded, "now", actual);
+    }
+}
