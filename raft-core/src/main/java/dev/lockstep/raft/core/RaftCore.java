@@ -10,6 +10,7 @@ import dev.lockstep.raft.core.role.RaftState;
 import dev.lockstep.raft.core.role.RoleManager;
 import dev.lockstep.raft.core.state.BootstrapState;
 import dev.lockstep.raft.core.state.Environment;
+import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.core.state.Readiness;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Fault;
@@ -61,6 +62,18 @@ public final class RaftCore {
             RaftOptions options,
             long seed,
             long nowNanos) {
+        this(recovered, initialNodes, others, FounderSource.CONFIGURED, options, seed, nowNanos);
+    }
+
+    /** Creates the core of a group whose initial voters may come from the host's other groups. */
+    public RaftCore(
+            RecoveredReplica recovered,
+            List<NodeId> initialNodes,
+            List<NodeId> others,
+            FounderSource founders,
+            RaftOptions options,
+            long seed,
+            long nowNanos) {
         roles =
                 new RoleManager(
                         new Environment(recovered, options, seed, nowNanos),
@@ -69,7 +82,8 @@ public final class RaftCore {
                                 initialNodes,
                                 others,
                                 recovered.founding(),
-                                recovered.beganAnew() == null));
+                                recovered.beganAnew() == null,
+                                founders));
         state = roles.state();
         messages = new MessageDispatcher(state, roles);
         storage = new StorageDispatcher(state, roles);
@@ -172,6 +186,8 @@ public final class RaftCore {
             state.histories.onDisconnected(disconnected.peer());
         } else if (event instanceof Event.NotListening closed) {
             roles.current().onNotListening(closed.peer());
+        } else if (event instanceof Event.ClusterVoters cluster) {
+            roles.current().onClusterVoters(cluster.voters());
         } else if (event instanceof Event.Suspected suspected) {
             roles.current().onSuspected(suspected.host());
         } else if (event instanceof Event.Hashed hashed) {
@@ -300,6 +316,11 @@ public final class RaftCore {
     /** Returns the configured initial voters and the bootstrap record that this replica holds. */
     public FoundingState foundingState() {
         return state.bootstrap.state(true);
+    }
+
+    /** Returns whether the group is known to be new, and waits for other hosts to open it. */
+    public boolean isPending() {
+        return roles.current().isPending();
     }
 
     /** Returns the nodes that bootstrap is waiting for; empty once it is complete. */

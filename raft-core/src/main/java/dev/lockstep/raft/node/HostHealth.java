@@ -14,18 +14,26 @@ import java.util.List;
  *     machine; if a shared loop is blocked; if the disk has failed; or while the host is closing
  *     (it stays live so that it can finish). A full disk does not count, because the host still
  *     forwards proposals to a leader that has space
+ * @param pending the sorted names of the {@linkplain RaftGroup#isPending pending} groups, which do
+ *     not count against readiness
  */
-public record HostHealth(List<String> notLive, List<String> notReady) {
+public record HostHealth(List<String> notLive, List<String> notReady, List<String> pending) {
     /** The entry in {@link #notReady} of a {@linkplain RaftHost#drain drained} host. */
     public static final String DRAINING = HostInspector.DRAINING;
 
     public HostHealth {
         notLive = List.copyOf(notLive);
         notReady = List.copyOf(notReady);
+        pending = List.copyOf(pending);
+    }
+
+    /** Creates a result without pending groups. */
+    public HostHealth(List<String> notLive, List<String> notReady) {
+        this(notLive, notReady, List.of());
     }
 
     static HostHealth of(HostInspector.Health verdict) {
-        return new HostHealth(verdict.notLive(), verdict.notReady());
+        return new HostHealth(verdict.notLive(), verdict.notReady(), verdict.pending());
     }
 
     /** Returns whether the process should keep running. Suitable for a liveness probe. */

@@ -51,6 +51,11 @@ final class OpenGroup implements RaftGroup {
     }
 
     @Override
+    public boolean isPending() {
+        return handle.view().isPending();
+    }
+
+    @Override
     public Optional<UUID> history() {
         return Optional.ofNullable(handle.view().history());
     }

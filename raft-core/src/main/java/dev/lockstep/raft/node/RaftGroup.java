@@ -159,6 +159,18 @@ public interface RaftGroup extends GroupClient, AutoCloseable {
     CompletableFuture<Long> awaitReady();
 
     /**
+     * Returns whether the group is new and waits for other hosts to open it, as during the rollout
+     * of a release that adds it. That requires this host to serve another group, and the other
+     * hosts to have confirmed that they do not have this one.
+     *
+     * <p>A pending group does not count against {@link RaftHost#health}. Requests wait for it, and
+     * fail with {@link NotDone} when they time out. Does not block.
+     */
+    default boolean isPending() {
+        return false;
+    }
+
+    /**
      * Transfers leadership from this replica to another voter. Proposals are queued during the
      * transfer. If the target does not take over within an election timeout, this replica continues
      * as leader.

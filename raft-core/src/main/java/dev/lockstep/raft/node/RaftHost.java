@@ -204,7 +204,7 @@ public final class RaftHost implements AutoCloseable {
      * Opens this host's replica of a group. A new group is bootstrapped with all of this host's
      * peers as its initial voters, and waits until all of them have opened it. After that, it needs
      * only a majority. All hosts must have the same peers; if they do not, use {@link #open(String,
-     * List, StateMachine)}.
+     * List, StateMachine)} or {@link Builder#sharedMembership}.
      *
      * <p>To add a host to an existing group, use {@link #join}. If such a host uses this method
      * instead, its replica receives no entries and learns of no leader until {@link
@@ -260,10 +260,10 @@ public final class RaftHost implements AutoCloseable {
      * promoted when it has caught up; see {@link RaftGroup#awaitVoter}. On later starts, the same
      * call simply opens the replica.
      *
-     * <p>This method never bootstraps a group and never replaces a member: use {@link
-     * RaftGroup#changeMembers} to replace a node that lost its directory. A removed node that calls
-     * this method joins again. A {@linkplain AutopilotOptions#withStandbys listed standby} stays a
-     * learner.
+     * <p>This method never bootstraps a group, except on a voter with {@link
+     * Builder#sharedMembership}. It never replaces a member: use {@link RaftGroup#changeMembers} to
+     * replace a node that lost its directory. A removed node that calls this method joins again. A
+     * {@linkplain AutopilotOptions#withStandbys listed standby} stays a learner.
      *
      * @param group the group's name
      * @param machine a state machine in its initial state, used by this replica only
@@ -442,6 +442,7 @@ public final class RaftHost implements AutoCloseable {
         private @Nullable Executor callbacks;
         private @Nullable Long seed;
         private @Nullable AutopilotOptions autopilot;
+        private boolean sharedMembership;
         private int coreThreads = Runtime.getRuntime().availableProcessors();
         private int applyThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
 
@@ -553,6 +554,20 @@ public final class RaftHost implements AutoCloseable {
          */
         public Builder groupOptions(Function<String, @Nullable RaftOptions> lookup) {
             optionsLookup = Objects.requireNonNull(lookup, "lookup");
+            return this;
+        }
+
+        /**
+         * Declares that every host runs every group that is opened without a list of initial
+         * voters. A group that is added later is then bootstrapped by the current voters of the
+         * existing groups, whatever their peers, and whether they call {@link RaftHost#open(String,
+         * StateMachine) open} or {@link RaftHost#join join}. Set it on all hosts. Default: false.
+         *
+         * <p>Do not set it if hosts {@code join} groups that live on other hosts: while those are
+         * unreachable, such a group would be taken for a new one.
+         */
+        public Builder sharedMembership(boolean shared) {
+            sharedMembership = shared;
             return this;
         }
 
@@ -750,7 +765,8 @@ public final class RaftHost implements AutoCloseable {
                             groupOptions,
                             optionsLookup,
                             hostTransport.maxMessageBytes(),
-                            autopilot == null ? null : autopilot.rules);
+                            autopilot == null ? null : autopilot.rules,
+                            sharedMembership);
             LogStore store = hostStorage.open(clusterId, self);
             try {
                 Workers hostWorkers = workers == null ? new Threads(self) : workers;

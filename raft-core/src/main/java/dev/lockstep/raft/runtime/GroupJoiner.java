@@ -50,13 +50,15 @@ final class GroupJoiner {
                 || group.lifecycle().rejection() != null) {
             return;
         }
-        group.log()
-                .warn(
-                        LOG,
-                        "{} is not confirmed as a member of group {} yet and will retry: {}",
-                        node,
-                        group.group(),
-                        cause.getMessage());
+        if (!group.view().isPending()) {
+            group.log()
+                    .warn(
+                            LOG,
+                            "{} is not confirmed as a member of group {} yet and will retry: {}",
+                            node,
+                            group.group(),
+                            cause.getMessage());
+        }
         long delayNanos = Math.max(0, retryNanos - group.coreLoop().clock().nanoTime());
         group.coreLoop().after(delayNanos, this::retry);
     }

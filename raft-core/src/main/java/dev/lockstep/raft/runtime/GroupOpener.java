@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
@@ -68,6 +69,7 @@ final class GroupOpener {
     record Request(
             GroupId group,
             List<NodeId> founders,
+            FounderSource source,
             List<NodeId> listed,
             StateMachine machine,
             GroupHandle handle,
@@ -263,6 +265,7 @@ final class GroupOpener {
                             recovered,
                             request.founders(),
                             request.others(),
+                            request.source(),
                             options,
                             request.seed(),
                             clock.nanoTime());

@@ -19,6 +19,7 @@ public final class GroupOptions {
     private final Function<String, @Nullable RaftOptions> lookup;
     private final long maxMessageBytes;
     private final @Nullable AutopilotRules autopilot;
+    private final boolean sharedMembership;
 
     /**
      * Checks the options of the host and of the named groups.
@@ -26,13 +27,16 @@ public final class GroupOptions {
      * @param lookup consulted for groups that are not in {@code named}
      * @param maxMessageBytes the transport's limit
      * @param autopilot null if the autopilot is off
+     * @param sharedMembership whether the voters of existing groups bootstrap new ones
      */
     public GroupOptions(
             RaftOptions host,
             Map<GroupId, RaftOptions> named,
             Function<String, @Nullable RaftOptions> lookup,
             long maxMessageBytes,
-            @Nullable AutopilotRules autopilot) {
+            @Nullable AutopilotRules autopilot,
+            boolean sharedMembership) {
+        this.sharedMembership = sharedMembership;
         this.autopilot = autopilot;
         this.host = host;
         this.named = Map.copyOf(named);
@@ -44,6 +48,10 @@ public final class GroupOptions {
 
     @Nullable AutopilotRules autopilot() {
         return autopilot;
+    }
+
+    boolean sharesMembership() {
+        return sharedMembership;
     }
 
     boolean isStandby(NodeId node) {

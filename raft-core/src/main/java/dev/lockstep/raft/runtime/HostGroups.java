@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.core.autopilot.AutopilotRules;
+import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
@@ -47,6 +48,10 @@ public final class HostGroups {
     private final EventLoop receiveLoop;
     private final LoopPlacement placement;
     private final GroupOpener opener;
+    private final NewGroups newGroups;
+
+    /** Whether the host stored any group when it started. */
+    private final boolean startedWithGroups;
 
     private final Map<GroupId, GroupRemoval> removing = new TreeMap<>();
 
@@ -80,6 +85,8 @@ public final class HostGroups {
         this.receiveLoop = receiveLoop;
         this.placement = placement;
         this.opener = opener;
+        this.newGroups = new NewGroups(first, store.identity().node());
+        this.startedWithGroups = !store.replicas().isEmpty();
     }
 
     /** Returns the configured peers. */
@@ -99,7 +106,17 @@ public final class HostGroups {
      * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, StateMachine machine) {
-        return open(group, nodes, machine);
+        return open(group, nodes, founderSource(), machine);
+    }
+
+    /** The peers of a host that already has groups may differ from the cluster's voters. */
+    private FounderSource founderSource() {
+        if (!options.sharesMembership()) {
+            return FounderSource.CONFIGURED;
+        }
+        return startedWithGroups || newGroups.hasEstablishedGroup()
+                ? FounderSource.CLUSTER
+                : FounderSource.CLUSTER_OR_CONFIGURED;
     }
 
     /**
@@ -111,7 +128,7 @@ public final class HostGroups {
     public GroupHandle join(GroupId group, StateMachine machine) {
         NodeId self = store.identity().node();
         List<NodeId> others = nodes.stream().filter(node -> !node.equals(self)).toList();
-        GroupHandle handle = open(group, others, machine);
+        GroupHandle handle = open(group, others, founderSource(), machine);
         if (!options.isStandby(self)) {
             new GroupJoiner(handle, self, MembershipChange.Action.JOIN).request();
         }
@@ -120,7 +137,7 @@ public final class HostGroups {
 
     /** Opens a witness, which has no state machine. */
     public GroupHandle openWitness(GroupId group) {
-        return open(group, nodes, WitnessStateMachine.INSTANCE);
+        return open(group, WitnessStateMachine.INSTANCE);
     }
 
     /** Opens a witness of a group with the given initial voters. */
@@ -135,6 +152,11 @@ public final class HostGroups {
      * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, List<NodeId> founders, StateMachine machine) {
+        return open(group, founders, FounderSource.CONFIGURED, machine);
+    }
+
+    private GroupHandle open(
+            GroupId group, List<NodeId> founders, FounderSource source, StateMachine machine) {
         if (founders.isEmpty() || !nodes.containsAll(founders)) {
             throw new IllegalArgumentException(
                     "the founders (initial voters) of group "
@@ -187,7 +209,13 @@ public final class HostGroups {
         }
         first.metrics().groupOpened(group);
         attachAutopilot(handle);
-        opener.add(new Request(group, voters, nodes, machine, handle, assignment.snapshot, seed));
+        newGroups.opened(
+                handle,
+                source != FounderSource.CONFIGURED || !options.sharesMembership(),
+                source == FounderSource.CLUSTER);
+        opener.add(
+                new Request(
+                        group, voters, source, nodes, machine, handle, assignment.snapshot, seed));
         return handle;
     }
 
@@ -305,6 +333,7 @@ public final class HostGroups {
     }
 
     private void forget(GroupHandle handle) {
+        newGroups.closed(handle);
         first.metrics().groupClosed(handle.group()); // before it can be opened again
         synchronized (this) {
             open.remove(handle.group().key(), handle);

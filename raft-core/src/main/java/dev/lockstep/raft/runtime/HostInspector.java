@@ -104,12 +104,13 @@ public final class HostInspector {
     }
 
     /**
-     * The result of a health check. Both lists are empty if the host is healthy.
+     * The result of a health check. The first two lists are empty if the host is healthy.
      *
      * @param notLive reasons to restart the process
      * @param notReady reasons to send it no requests
+     * @param pending the names of the new groups that wait for other hosts
      */
-    public record Health(List<String> notLive, List<String> notReady) {}
+    public record Health(List<String> notLive, List<String> notReady, List<String> pending) {}
 
     /**
      * Checks liveness and readiness.
@@ -121,15 +122,15 @@ public final class HostInspector {
         HostFailure failure = failStop.failure();
         if (failure != null) {
             List<String> failed = List.of(failure.fault().toString());
-            return new Health(failed, failed);
+            return new Health(failed, failed, List.of());
         }
         HostShutdown end = shutdown.get();
         if (end != null && end.isDone()) {
             List<String> closed = List.of("this host is closed");
-            return new Health(closed, closed);
+            return new Health(closed, closed, List.of());
         }
         if (end != null) { // still live: a restart would abort accepted requests
-            return new Health(List.of(), List.of("this host is closing"));
+            return new Health(List.of(), List.of("this host is closing"), List.of());
         }
         List<String> notLive = new ArrayList<>();
         List<String> notReady = new ArrayList<>();
@@ -148,7 +149,12 @@ public final class HostInspector {
             notReady.add("storage has failed: " + writer.failure());
         }
         int more = 0;
+        List<String> pending = new ArrayList<>();
         for (GroupHandle group : groups()) {
+            if (group.view().isPending()) {
+                pending.add(group.group().name());
+                continue;
+            }
             String cause = needed.test(group.group()) ? notReady(group, maxUnapplied) : null;
             if (cause != null && notReady.size() < MAX_REASONS) {
                 notReady.add("group " + group.group() + " " + cause);
@@ -159,7 +165,7 @@ public final class HostInspector {
         if (more > 0) {
             notReady.add("and " + more + " more groups are not ready");
         }
-        return new Health(notLive, notReady);
+        return new Health(notLive, notReady, pending.stream().sorted().toList());
     }
 
     private static @Nullable String notReady(GroupHandle group, long maxUnapplied) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.state.FounderSource;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
@@ -198,6 +199,7 @@ class GroupOpenerTest {
                 new GroupOpener.Request(
                         handle.group(),
                         List.of(NODE),
+                        FounderSource.CONFIGURED,
                         List.of(NODE),
                         new Machine(),
                         handle,

@@ -32,6 +32,7 @@ record HealthReport(String status, Map<String, Object> details) {
         details.put("connectedPeers", status.connectedPeers().stream().map(NodeId::value).toList());
         details.put("notLive", health.notLive());
         details.put("notReady", health.notReady());
+        details.put("pending", health.pending());
         return new HealthReport(health.isLive() && health.isReady() ? "UP" : "DOWN", details);
     }
 

@@ -51,7 +51,7 @@ final class MemberConfiguration {
             ObjectProvider<MeterRegistry> registries,
             List<RaftHostCustomizer> customizers)
             throws IOException {
-        RaftHost.Builder builder = config.hostBuilder();
+        RaftHost.Builder builder = config.hostBuilder().sharedMembership(true);
         Optional<MicrometerMetrics> metrics =
                 Optional.ofNullable(registries.getIfUnique())
                         .map(

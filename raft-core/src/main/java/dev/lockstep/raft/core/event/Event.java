@@ -56,6 +56,13 @@ public sealed interface Event {
     record NotListening(NodeId peer) implements Event {}
 
     /**
+     * Reports the voters of the groups that this host serves, to a replica that awaits bootstrap.
+     *
+     * @param voters sorted; empty if the host has no other group
+     */
+    record ClusterVoters(List<NodeId> voters) implements Event {}
+
+    /**
      * The host is silent, has restarted or reports that it does not lead this group. A quiescent
      * follower of that host wakes.
      */

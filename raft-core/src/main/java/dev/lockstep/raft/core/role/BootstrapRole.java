@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * cannot bootstrap the group again. A replica that finds a complete record without itself follows
  * as a non-member until it is added. That is the only option for a replica that was reset after
  * losing state, since it may have bootstrapped the group before.
+ *
+ * <p>The initial voters of a group that follows the cluster can change until there is a record.
+ * Each still holds at most one record, and a record still needs all of its voters.
  */
 public final class BootstrapRole extends RoleState {
     /** The replicas known to have no record yet, including this one. */
@@ -50,6 +53,8 @@ public final class BootstrapRole extends RoleState {
     /** The connected hosts, and those that stayed silent during a long connection. */
     private final TreeSet<NodeId> connected = new TreeSet<>();
 
+    private final NewGroupEvidence evidence = new NewGroupEvidence();
+
     /** Whether the queries have been outstanding for more than an election timeout. */
     private boolean isLate;
 
@@ -60,18 +65,54 @@ public final class BootstrapRole extends RoleState {
 
     BootstrapRole(RaftState state, RoleManager roles) {
         super(state, roles);
-        resetBackoff();
-        if (state.bootstrap.mayBootstrap()) {
-            newcomers.put(state.env.self().node(), state.env.self());
-        }
-        if (isCoordinator()) {
-            silent.addAll(state.bootstrap.others());
-        }
+        begin();
         if (state.bootstrap.held() != null) {
             confirmed.put(
                     state.env.self().node(),
                     state.env.self()); // recovered from disk, hence durable
         }
+    }
+
+    /** Starts the exchange of incarnations for the current list of initial voters. */
+    private void begin() {
+        askAgain();
+        newcomers.clear();
+        silent.clear();
+        if (state.bootstrap.mayBootstrap()) {
+            newcomers.put(state.env.self().node(), state.env.self());
+        }
+        if (isCoordinator()) {
+            silent.addAll(state.bootstrap.others());
+            silent.addAll(connected);
+            silent.removeAll(state.bootstrap.initialNodes());
+        }
+    }
+
+    @Override
+    public void onClusterVoters(List<NodeId> voters) {
+        if (state.bootstrap.follow(voters, state.env.self().node())) {
+            begin();
+        }
+        if (voters.isEmpty() || !state.bootstrap.mayBootstrap() || state.bootstrap.held() != null) {
+            return;
+        }
+        TreeSet<NodeId> hosts = new TreeSet<>(state.bootstrap.initialNodes());
+        if (!state.bootstrap.followsCluster()) {
+            hosts.addAll(state.bootstrap.others()); // the group may be on any host
+        }
+        hosts.remove(state.env.self().node());
+        evidence.require(hosts);
+        evidence.missing().forEach(this::query);
+    }
+
+    @Override
+    public boolean isPending() {
+        return evidence.isPending() && !isRestored(state.bootstrap.held());
+    }
+
+    /** Names no initial voters, so a host that has not opened the group responds too. */
+    private void query(NodeId node) {
+        state.outbox.sendDurably(Outbox.anyOn(node), new FoundingState(List.of(), null, false));
     }
 
     @Override
@@ -118,6 +159,9 @@ public final class BootstrapRole extends RoleState {
         if (isCoordinator()) {
             silent.forEach(this::sendState);
         }
+        if (state.bootstrap.held() == null) {
+            evidence.missing().forEach(this::query);
+        }
         if (isLate) {
             state.notifier.waits(waitingWarning());
         }
@@ -137,6 +181,10 @@ public final class BootstrapRole extends RoleState {
         if (!isLate || !silent.contains(peer)) {
             connected.remove(peer);
         }
+        if (state.bootstrap.followsCluster() || evidence.isPending()) {
+            // It may be rolled back or replaced, and would then never confirm a record.
+            newcomers.remove(peer);
+        }
     }
 
     /**
@@ -155,6 +203,7 @@ public final class BootstrapRole extends RoleState {
     @Override
     public void onFoundingState(ReplicaId from, FoundingState theirs) {
         Founding held = state.bootstrap.held();
+        evidence.heard(from.node(), theirs);
         if (theirs.founding() == null) {
             if (held == null) {
                 onNewcomer(from, theirs);
@@ -189,6 +238,10 @@ public final class BootstrapRole extends RoleState {
             newcomers.put(from.node(), from);
             if (waited && isCoordinator() && knowsInitialVoters()) {
                 askAgain();
+            }
+        } else if (state.bootstrap.followsCluster()) {
+            if (!theirs.initialNodes().isEmpty()) {
+                newcomers.remove(from.node()); // one of the two has yet to learn of a change
             }
         } else if (isInitialVoter() && theirs.initialNodes().contains(from.node())) {
             mismatch(from, "it is configured with the initial voters " + theirs.initialNodes());
@@ -258,7 +311,7 @@ public final class BootstrapRole extends RoleState {
             followAsNonMember(theirs);
         } else if (listed != null) {
             state.notifier.warn(listed); // not fatal: bootstrap may be complete elsewhere
-        } else if (isInitialVoter() && !isRestored(theirs)) {
+        } else if (isInitialVoter() && !isRestored(theirs) && !state.bootstrap.followsCluster()) {
             mismatch(
                     from,
                     "its bootstrap record does not include this node: "
@@ -299,7 +352,7 @@ public final class BootstrapRole extends RoleState {
     /** Returns the nodes that must confirm the record. */
     private List<NodeId> participants() {
         Founding held = state.bootstrap.held();
-        return held != null && isRestored(held)
+        return held != null && (isRestored(held) || state.bootstrap.followsCluster())
                 ? RestoreRole.nodes(held)
                 : state.bootstrap.initialNodes();
     }
@@ -400,7 +453,7 @@ public final class BootstrapRole extends RoleState {
         TreeSet<NodeId> missing = new TreeSet<>(state.bootstrap.initialNodes());
         missing.removeAll(newcomers.keySet());
         if (!missing.isEmpty()) {
-            return waitsForInitialVoters(missing);
+            return isPending() ? null : waitsForInitialVoters(missing);
         }
         return isCoordinator() && !silent.isEmpty() ? waitsForOthers() : null;
     }
@@ -416,7 +469,7 @@ public final class BootstrapRole extends RoleState {
                         + " to open the group. The first start needs all of them; later starts "
                         + "need a majority. Until then the group is not created and nothing is "
                         + "acknowledged. Start those hosts and open the group there under the "
-                        + "same name.");
+                        + "same name, with the same initial voters.");
     }
 
     private Fault waitsForOthers() {

@@ -126,6 +126,14 @@ public abstract sealed class RoleState
         }
     }
 
+    /** Called with the voters of the host's other groups. */
+    public void onClusterVoters(List<NodeId> voters) {}
+
+    /** Returns whether the group is known to be new, and waits for other hosts to open it. */
+    public boolean isPending() {
+        return false;
+    }
+
     /** Called when all hosts that a sole voter queried at startup have answered. */
     public void onHostsAnswered() {}
 

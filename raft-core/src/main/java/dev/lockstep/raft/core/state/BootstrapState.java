@@ -4,16 +4,21 @@ import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.NodeId;
 import java.util.List;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** This replica's bootstrap settings and the bootstrap record that it holds. */
 public final class BootstrapState {
-    private final List<NodeId> initialNodes;
+    private final FounderSource source;
+    private List<NodeId> initialNodes;
+
+    /** Whether the initial voters are still unknown, so that the list must not be used. */
+    private boolean awaitsVoters;
 
     /** False if this node lost its state and may already have bootstrapped the group. */
     private final boolean mayBootstrap;
 
-    private final List<NodeId> others;
+    private List<NodeId> others;
 
     private @Nullable Founding held;
     private boolean dirty;
@@ -22,7 +27,10 @@ public final class BootstrapState {
             List<NodeId> initialNodes,
             List<NodeId> others,
             @Nullable Founding held,
-            boolean mayFound) {
+            boolean mayFound,
+            FounderSource source) {
+        this.source = source;
+        this.awaitsVoters = source == FounderSource.CLUSTER && held == null;
         this.mayBootstrap = mayFound;
         this.others = others;
         this.initialNodes = initialNodes.stream().sorted().toList();
@@ -34,7 +42,33 @@ public final class BootstrapState {
     }
 
     public boolean mayBootstrap() {
-        return mayBootstrap;
+        return mayBootstrap && !awaitsVoters;
+    }
+
+    /** Returns whether the initial voters can change, so that hosts may briefly disagree. */
+    public boolean followsCluster() {
+        return source != FounderSource.CONFIGURED;
+    }
+
+    /**
+     * Takes the cluster's voters as the initial voters, unless those are fixed.
+     *
+     * @param voters sorted, or empty to use the current list
+     * @return whether anything changed
+     */
+    public boolean follow(List<NodeId> voters, NodeId self) {
+        List<NodeId> next = voters.isEmpty() ? initialNodes : voters;
+        if (!followsCluster() || held != null || (!awaitsVoters && next.equals(initialNodes))) {
+            return false;
+        }
+        TreeSet<NodeId> rest = new TreeSet<>(others);
+        rest.addAll(initialNodes);
+        rest.removeAll(next);
+        rest.remove(self);
+        others = List.copyOf(rest);
+        initialNodes = next;
+        awaitsVoters = false;
+        return true;
     }
 
     /**
@@ -51,6 +85,7 @@ public final class BootstrapState {
 
     public void hold(Founding founding) {
         held = founding;
+        awaitsVoters = false;
         dirty = true;
     }
 
@@ -88,7 +123,7 @@ public final class BootstrapState {
     public FoundingState state(boolean answer, List<NodeId> serving) {
         // An empty list makes this a plain query: the sender is not taken for an initial voter.
         return new FoundingState(
-                mayBootstrap ? initialNodes : List.of(),
+                mayBootstrap() ? initialNodes : List.of(),
                 held,
                 answer,
                 isComplete() ? serving : null);

@@ -23,6 +23,7 @@ public final class GroupView {
     private volatile RoleView roleView = new RoleView(Role.FOUNDING, 0, null, null);
     private volatile @Nullable Configuration configuration;
     private volatile @Nullable UUID history;
+    private volatile boolean pending;
     private volatile long lastIndex;
     private volatile long commitIndex;
     private volatile long appliedIndex;
@@ -52,6 +53,17 @@ public final class GroupView {
     /** Returns the UUID of the bootstrap record, or null until that record is complete. */
     public @Nullable UUID history() {
         return history;
+    }
+
+    /** Returns whether the group is new and has yet to serve. A fault ends that. */
+    public boolean isPending() {
+        Fault fault = roleView.fault();
+        return pending && (fault == null || fault.code() == Fault.Code.FOUNDING_WAITS);
+    }
+
+    /** Ends the pending state, which outlasts bootstrap. Thread-safe once there is a history. */
+    public void endPending() {
+        pending = false;
     }
 
     public long lastIndex() {
@@ -112,6 +124,9 @@ public final class GroupView {
         if (history == null) {
             Founding founding = core.foundingState().founding();
             history = founding != null && founding.complete() ? founding.uuid() : null;
+            if (history == null) {
+                pending = core.isPending();
+            }
         }
         long last = core.last().index();
         if (lastIndex != last) {

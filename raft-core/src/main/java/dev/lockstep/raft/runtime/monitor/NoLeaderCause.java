@@ -57,6 +57,11 @@ public final class NoLeaderCause {
     private static String bootstrap(RaftCore core) {
         NodeId self = core.self().node();
         List<NodeId> awaited = core.bootstrapAwaits();
+        if (core.isPending()) {
+            return "the group is pending: it is new, and starts when "
+                    + (awaited.isEmpty() ? "all initial voters" : awaited)
+                    + " have opened it too. Retry when the rollout is complete";
+        }
         if (!core.foundingState().initialNodes().contains(self)) {
             return self
                     + " is not a member yet, and is waiting to learn of the group from "

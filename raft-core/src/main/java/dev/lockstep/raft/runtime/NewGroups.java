@@ -1,0 +1,156 @@
+package dev.lockstep.raft.runtime;
+
+import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.replica.CoreLoop;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
+import dev.lockstep.raft.runtime.replica.Replica;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tells the replicas that await bootstrap who votes in the host's established groups, and ends
+ * their pending state. It polls only while there is such a replica.
+ *
+ * <p>{@link #opened} and {@link #closed} are thread-safe. The rest runs on the first core loop.
+ */
+final class NewGroups {
+    private static final long POLL_NANOS = Duration.ofMillis(50).toNanos();
+
+    /** Covers the first election, which would otherwise make all hosts unready at once. */
+    private static final int GRACE_ELECTION_TIMEOUTS = 4;
+
+    private final CoreLoop loop;
+    private final NodeId self;
+
+    /** The open groups whose voters count as the cluster's. */
+    private final Set<GroupHandle> references = new LinkedHashSet<>();
+
+    private final Map<GroupHandle, Waiting> waiting = new LinkedHashMap<>();
+    private boolean polling;
+
+    private static final class Waiting {
+        final long openedNanos;
+
+        /** When the group was last seen to await bootstrap. */
+        long foundingNanos;
+
+        volatile @Nullable List<NodeId> told;
+
+        Waiting(long nowNanos) {
+            openedNanos = nowNanos;
+            foundingNanos = nowNanos;
+        }
+    }
+
+    NewGroups(CoreLoop loop, NodeId self) {
+        this.loop = loop;
+        this.self = self;
+    }
+
+    /**
+     * Watches a group until it has been bootstrapped.
+     *
+     * @param isReference whether its voters count as the cluster's
+     * @param awaitsVoters whether it cannot bootstrap until it is told the voters
+     */
+    synchronized void opened(GroupHandle group, boolean isReference, boolean awaitsVoters) {
+        if (isReference) {
+            references.add(group);
+        }
+        waiting.put(group, new Waiting(loop.clock().nanoTime()));
+        if (!polling && (awaitsVoters || references.size() > (isReference ? 1 : 0))) {
+            polling = true;
+            loop.post(this::poll);
+        }
+    }
+
+    synchronized void closed(GroupHandle group) {
+        references.remove(group);
+        waiting.remove(group);
+    }
+
+    /** Returns whether a group that counts for the cluster's voters has been bootstrapped. */
+    synchronized boolean hasEstablishedGroup() {
+        return references.stream().anyMatch(group -> group.view().history() != null);
+    }
+
+    private synchronized void poll() {
+        long now = loop.clock().nanoTime();
+        List<NodeId> voters = clusterVoters();
+        waiting.entrySet().removeIf(each -> advance(each.getKey(), each.getValue(), voters, now));
+        polling = !waiting.isEmpty();
+        if (polling) {
+            loop.after(POLL_NANOS, this::poll);
+        }
+    }
+
+    /** Returns whether the group needs no more watching. */
+    private boolean advance(
+            GroupHandle group, Waiting state, @Nullable List<NodeId> voters, long now) {
+        long timeoutNanos = group.options().electionTimeout().toNanos();
+        if (group.lifecycle().rejection() != null) {
+            group.view().endPending();
+            return true;
+        }
+        if (group.view().history() != null) {
+            boolean done =
+                    !group.view().isPending()
+                            || serves(group)
+                            || now - state.foundingNanos > GRACE_ELECTION_TIMEOUTS * timeoutNanos;
+            if (done) {
+                group.view().endPending();
+            }
+            return done;
+        }
+        state.foundingNanos = now;
+        // The application may be about to open the groups that this host stores.
+        boolean isEarly = now - state.openedNanos < timeoutNanos;
+        if (voters != null && !voters.equals(state.told) && !(voters.isEmpty() && isEarly)) {
+            group.turn().post(() -> tell(group, state, voters));
+        }
+        return false;
+    }
+
+    /** Runs on the group's loop. A replica that is still opening is told after a later poll. */
+    private static void tell(GroupHandle group, Waiting state, List<NodeId> voters) {
+        Replica replica = group.coreLoop().replicas().get(group.group().key());
+        if (replica != null && group.lifecycle().rejection() == null) {
+            replica.step(new Event.ClusterVoters(voters));
+            state.told = voters;
+        }
+    }
+
+    /**
+     * Returns the voters of the groups that this host serves, an empty list if it has no
+     * established group, or null if it serves none of them at the moment.
+     */
+    private @Nullable List<NodeId> clusterVoters() {
+        TreeSet<NodeId> voters = new TreeSet<>();
+        boolean isEstablished = false;
+        for (GroupHandle group : references) {
+            Configuration known = group.view().configuration();
+            isEstablished |= known != null && group.view().history() != null;
+            if (known != null && serves(group) && known.membership().on(self) != null) {
+                if (!known.committed() || known.membership().isJoint()) {
+                    return null;
+                }
+                known.membership().voters().forEach(voter -> voters.add(voter.node()));
+            }
+        }
+        return voters.isEmpty() && isEstablished ? null : List.copyOf(voters);
+    }
+
+    private static boolean serves(GroupHandle group) {
+        GroupView.RoleView role = group.view().roleView();
+        return role.leader() != null && role.fault() == null && group.catchUp().hasCaughtUp();
+    }
+}
