@@ -20,6 +20,10 @@ import java.util.regex.Pattern;
 /** Commands that find, move or remove keys, whatever their values. */
 final class KeyCommands {
     private static final long DEFAULT_SCAN_COUNT = 10;
+
+    /** COUNT is a hint. It is capped before it reaches the log, so all releases agree on a page. */
+    private static final long MAX_SCAN_COUNT = 10_000;
+
     private static final int MAX_PATTERN_BYTES = 1024;
     private static final long PAST_LAST_KEY = Long.MAX_VALUE;
     private static final Pattern CURSOR = Pattern.compile("[+-]?\\d{1,64}");
@@ -33,8 +37,12 @@ final class KeyCommands {
                 CommandSpec.ofKeys(
                         "touch", -2, READ, 1, runs(w -> new Read.CountPresent(w.keys(1)))),
                 CommandSpec.ofKey("type", 2, READ, runs(w -> new Read.TypeOf(w.key(1)))),
-                CommandSpec.of("keys", 2, READ, runs(w -> new Read.KeysMatching(pattern(w, 1)))),
-                CommandSpec.of("scan", -2, READ, runs(KeyCommands::scan)),
+                CommandSpec.of(
+                        "keys",
+                        2,
+                        READ,
+                        (w, session) -> endingBatch(new Read.KeysMatching(pattern(w, 1)))),
+                CommandSpec.of("scan", -2, READ, (w, session) -> scan(w)),
                 CommandSpec.of("dbsize", 1, READ, runs(w -> new Read.CountAll())),
                 CommandSpec.of(
                         "randomkey",
@@ -62,6 +70,11 @@ final class KeyCommands {
                 new CommandSpec("copy", -3, List.of(WRITE), 1, 2, 1, runs(KeyCommands::copy)),
                 CommandSpec.of("flushdb", -1, WRITE, runs(KeyCommands::flush)),
                 CommandSpec.of("flushall", -1, WRITE, runs(KeyCommands::flush)));
+    }
+
+    /** Lets other clients' commands run between the long reads of a pipeline. */
+    private static Step endingBatch(Read read) {
+        return new Step.Run(read, reply -> reply, true);
     }
 
     private static Operation copy(Arguments args) {
@@ -96,7 +109,7 @@ final class KeyCommands {
         return new KeyWrite.Flush();
     }
 
-    private static Operation scan(Arguments args) {
+    private static Step scan(Arguments args) {
         long cursor = cursor(args.bytes(1));
         long count = DEFAULT_SCAN_COUNT;
         Payload pattern = Payload.of("*");
@@ -118,7 +131,10 @@ final class KeyCommands {
                 throw CommandException.syntax();
             }
         }
-        return new Read.Scan(strings ? cursor : PAST_LAST_KEY, count, pattern);
+        Read scan =
+                new Read.Scan(
+                        strings ? cursor : PAST_LAST_KEY, Math.min(count, MAX_SCAN_COUNT), pattern);
+        return count > DEFAULT_SCAN_COUNT ? endingBatch(scan) : new Step.Run(scan);
     }
 
     /**

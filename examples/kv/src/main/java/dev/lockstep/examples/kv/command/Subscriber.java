@@ -40,6 +40,10 @@ public final class Subscriber {
     /** Limits the time spent on matching, which blocks other clients on the same event loop. */
     private static final int MAX_PATTERN_BYTES = 1024;
 
+    // The Glob steps that the events of one log entry may cost: a base, and more for each event.
+    private static final long MATCH_STEPS_PER_ENTRY = 1 << 26;
+    private static final long MATCH_STEPS_PER_EVENT = 512;
+
     /** The connection of a subscriber. */
     public interface Output {
         /** Queues a reply, or disconnects a client that has too many unread ones. */
@@ -206,6 +210,7 @@ public final class Subscriber {
     }
 
     private void deliver(EventBatch batch) {
+        long stepsLeft = MATCH_STEPS_PER_ENTRY;
         for (PublishedEvent event : batch.events()) {
             Notification notification = Notification.of(event);
             Reply channel = new Reply.Bulk(notification.channel());
@@ -213,13 +218,22 @@ public final class Subscriber {
             if (batch.index() > channels.getOrDefault(notification.channel(), Long.MAX_VALUE)) {
                 push(Reply.bulk("message"), channel, message);
             }
-            patterns.forEach(
-                    (pattern, afterIndex) -> {
-                        if (batch.index() > afterIndex
-                                && new Glob(pattern).matches(notification.channel())) {
-                            push(Reply.bulk("pmessage"), new Reply.Bulk(pattern), channel, message);
-                        }
-                    });
+            stepsLeft += MATCH_STEPS_PER_EVENT;
+            for (Map.Entry<Payload, Long> entry : patterns.entrySet()) {
+                Glob glob = new Glob(entry.getKey());
+                if (batch.index() > entry.getValue() && glob.matches(notification.channel())) {
+                    push(Reply.bulk("pmessage"), new Reply.Bulk(entry.getKey()), channel, message);
+                }
+                stepsLeft -= 1 + glob.steps();
+                if (stepsLeft < 0) {
+                    if (output != null) {
+                        output.disconnect(
+                                "its patterns take too long to match; use fewer or simpler ones");
+                    }
+                    close();
+                    return;
+                }
+            }
         }
         if (output != null) {
             output.flush();

@@ -20,6 +20,11 @@ public final class Notifier {
         sink = events;
     }
 
+    /** Returns whether the setting selects an event and a channel for it. */
+    public boolean publishes(String event) {
+        return classes.includes(event) && (classes.has('K') || classes.has('E'));
+    }
+
     public void publish(String event, Payload key) {
         if (classes.includes(event)) {
             if (classes.has('K')) {

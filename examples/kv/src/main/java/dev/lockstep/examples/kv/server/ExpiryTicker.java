@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees expired keys when there are no writes. While a key is past its deadline, the leader
- * proposes an empty command to advance log time, at most ten times a second.
+ * Frees expired keys when there are no writes. While a key is past its deadline or not yet freed,
+ * the leader proposes an empty command to advance log time, at most ten times a second.
  */
 final class ExpiryTicker implements AutoCloseable {
     private static final long PERIOD_MILLIS = 100;
@@ -34,7 +34,9 @@ final class ExpiryTicker implements AutoCloseable {
 
     @SuppressWarnings("FutureReturnValueIgnored") // the next tick retries after a failure
     void tick() {
-        boolean isDue = store.counts().earliestDeadlineMillis() <= group.logTimeMillis();
+        boolean isDue =
+                store.unreclaimedKeys() > 0
+                        || store.counts().earliestDeadlineMillis() <= group.logTimeMillis();
         if (!isDue || inFlight || group.status().role() != Role.LEADER) {
             return;
         }

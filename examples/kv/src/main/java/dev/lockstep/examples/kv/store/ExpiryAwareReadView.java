@@ -1,5 +1,6 @@
 package dev.lockstep.examples.kv.store;
 
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * expired key would stay visible forever. The reader therefore supplies its estimate of log time.
  * If time could change the result (a key has expired by that estimate, or the result is a time to
  * live), {@link #needsLog} becomes true. The read must then be repeated through the log, where the
- * leader's timestamp decides for all replicas.
+ * leader's timestamp decides for all replicas. The view then appears empty, to save a useless scan.
  *
  * <p>The estimate has no other effect. A wrong one costs a log entry, or keeps a key visible until
  * log time advances; it never gives two readers inconsistent results.
@@ -45,13 +46,13 @@ final class ExpiryAwareReadView implements ReadView {
     @Override
     public int size() {
         needsLog |= space.earliestDeadlineMillis() <= readerMillis;
-        return space.size();
+        return needsLog ? 0 : space.size();
     }
 
     @Override
     public Iterable<Map.Entry<Key, StoredValue>> from(Key first) {
         needsLog |= space.earliestDeadlineMillis() <= readerMillis;
-        return space.from(first);
+        return needsLog ? List.of() : space.from(first);
     }
 
     @Override

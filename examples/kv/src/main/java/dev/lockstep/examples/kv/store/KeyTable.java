@@ -2,6 +2,7 @@ package dev.lockstep.examples.kv.store;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Lookups stay logarithmic if hashes collide, and they change nothing.
  */
 final class KeyTable {
+    /** A time before every deadline. */
+    static final long NOTHING_EXPIRED = Long.MIN_VALUE;
+
     private static final int PAGE_KEYS = 256;
 
     private final int pageKeys;
@@ -59,6 +63,7 @@ final class KeyTable {
         int index = pageOf(key);
         Page page = pages.get(index);
         int at = page.search(key);
+        page.latestDeadlineMillis = Math.max(page.latestDeadlineMillis, value.deadlineMillis());
         if (at >= 0) {
             StoredValue old = page.values[at];
             page.values[at] = value;
@@ -91,9 +96,29 @@ final class KeyTable {
         return old;
     }
 
-    /** Returns the entries from {@code first} onward. The table must not change meanwhile. */
-    Iterable<Map.Entry<Key, StoredValue>> from(Key first) {
-        return () -> new Cursor(first);
+    /**
+     * Returns the unexpired entries from {@code first} onward. The table must not change meanwhile.
+     */
+    Iterable<Map.Entry<Key, StoredValue>> from(Key first, long expiredThroughMillis) {
+        return () -> new Cursor(first, expiredThroughMillis);
+    }
+
+    /** Returns the last unexpired keys in key order, at most {@code count}. */
+    List<Key> lastKeys(int count, long expiredThroughMillis) {
+        List<Key> keys = new ArrayList<>(count);
+        for (int index = pages.size() - 1; index >= 0 && keys.size() < count; index--) {
+            Page page = pages.get(index);
+            if (page.latestDeadlineMillis <= expiredThroughMillis) {
+                continue;
+            }
+            for (int at = page.size - 1; at >= 0 && keys.size() < count; at--) {
+                if (!page.isExpired(at, expiredThroughMillis)) {
+                    keys.add(page.keys[at]);
+                }
+            }
+        }
+        Collections.reverse(keys);
+        return keys;
     }
 
     /** Returns an independent table that shares the keys and values. */
@@ -132,6 +157,8 @@ final class KeyTable {
         Page upper = new Page(pageKeys);
         upper.append(lower, pageKeys / 2);
         lower.truncate(pageKeys / 2);
+        lower.tightenLatestDeadline();
+        upper.tightenLatestDeadline();
         if (firstHashes.length == pages.size()) {
             firstHashes = Arrays.copyOf(firstHashes, 2 * pages.size());
         }
@@ -163,6 +190,9 @@ final class KeyTable {
         final StoredValue[] values;
         int size;
 
+        /** No deadline in the page is later, so a scan can skip a page that has expired. */
+        long latestDeadlineMillis = NOTHING_EXPIRED;
+
         Page(int capacity) {
             hashes = new long[capacity];
             keys = new Key[capacity];
@@ -173,6 +203,17 @@ final class KeyTable {
         int search(Key key) {
             int at = Arrays.binarySearch(hashes, 0, size, key.hash());
             return at < 0 || keys[at].equals(key) ? at : Arrays.binarySearch(keys, 0, size, key);
+        }
+
+        boolean isExpired(int at, long throughMillis) {
+            return throughMillis != NOTHING_EXPIRED && values[at].deadlineMillis() <= throughMillis;
+        }
+
+        void tightenLatestDeadline() {
+            latestDeadlineMillis = NOTHING_EXPIRED;
+            for (int at = 0; at < size; at++) {
+                latestDeadlineMillis = Math.max(latestDeadlineMillis, values[at].deadlineMillis());
+            }
         }
 
         void insert(int at, Key key, StoredValue value) {
@@ -186,6 +227,7 @@ final class KeyTable {
         void append(Page source, int from) {
             source.copyTail(from, this, size);
             size += source.size - from;
+            latestDeadlineMillis = Math.max(latestDeadlineMillis, source.latestDeadlineMillis);
         }
 
         void copyTail(int from, Page target, int to) {
@@ -202,10 +244,12 @@ final class KeyTable {
     }
 
     private final class Cursor implements Iterator<Map.Entry<Key, StoredValue>> {
+        private final long expiredThroughMillis;
         private int index;
         private int at;
 
-        Cursor(Key first) {
+        Cursor(Key first, long expiredThroughMillis) {
+            this.expiredThroughMillis = expiredThroughMillis;
             index = pageOf(first);
             int found = pages.get(index).search(first);
             at = found < 0 ? -found - 1 : found;
@@ -213,17 +257,23 @@ final class KeyTable {
 
         @Override
         public boolean hasNext() {
-            return at < pages.get(index).size || index + 1 < pages.size();
+            for (; index < pages.size(); index++, at = 0) {
+                Page page = pages.get(index);
+                if (page.latestDeadlineMillis > expiredThroughMillis) {
+                    for (; at < page.size; at++) {
+                        if (!page.isExpired(at, expiredThroughMillis)) {
+                            return true;
+                        }
+                    }
+                }
+            }
+            return false;
         }
 
         @Override
         public Map.Entry<Key, StoredValue> next() {
             if (!hasNext()) {
                 throw new NoSuchElementException();
-            }
-            if (at == pages.get(index).size) {
-                index++;
-                at = 0;
             }
             Page page = pages.get(index);
             int current = at++;

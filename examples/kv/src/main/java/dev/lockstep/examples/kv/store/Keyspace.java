@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,14 +18,15 @@ import org.jspecify.annotations.Nullable;
  * <p>The first command whose timestamp reaches a key's deadline removes the key before doing
  * anything else. Expiry therefore depends only on the log: all replicas give the same result at the
  * same index, and an expired key never reappears.
+ *
+ * <p>Expiry and {@link #clear} leave the same state as removing their keys one by one, but visit
+ * only the keys that the {@link RemovalLog} keeps or that a notification names.
  */
 final class Keyspace implements ReadView {
-    private KeyTable entries = new KeyTable();
-    private final TreeSet<Deadline> deadlines = new TreeSet<>();
+    private ExpiringTable entries = new ExpiringTable();
     private long nowMillis;
     private final Notifier notifier = new Notifier();
     private BiConsumer<String, Key> listener = (event, key) -> notifier.publish(event, key.bytes());
-    private long usedBytes;
     private MemoryLimit limit = MemoryLimit.NONE;
     private RemovalLog removals = new RemovalLog();
 
@@ -43,24 +43,19 @@ final class Keyspace implements ReadView {
         final long notifierState;
         long retainedBytes;
 
+        /** The table that the first flush replaced. Later changes need no undo entries. */
+        @Nullable ExpiringTable flushed;
+
         UndoLog(MemoryLimit limit, long notifierState) {
             this.notifierState = notifierState;
             this.limit = limit;
         }
     }
 
-    private record Deadline(long millis, Key key) implements Comparable<Deadline> {
-        @Override
-        public int compareTo(Deadline other) {
-            int byTime = Long.compare(millis, other.millis);
-            return byTime != 0 ? byTime : key.compareTo(other.key);
-        }
-    }
-
     /** Returns a copy for a snapshot. Values are immutable and are shared. */
     Keyspace copy() {
         Keyspace copy = new Keyspace();
-        copy.entries = entries.copy();
+        copy.entries = entries.copyForSnapshot();
         copy.nowMillis = nowMillis;
         copy.revision = revision;
         copy.limit = limit;
@@ -97,9 +92,7 @@ final class Keyspace implements ReadView {
 
     /** Replaces the contents with the output of {@link #writeTo}. */
     void readFrom(DataInputStream in, int format) throws IOException {
-        entries = new KeyTable();
-        deadlines.clear();
-        usedBytes = 0;
+        entries = new ExpiringTable();
         nowMillis = in.readLong();
         for (int left = in.readInt(); left > 0; left--) {
             replace(
@@ -126,11 +119,33 @@ final class Keyspace implements ReadView {
     /** Advances log time and removes expired keys. */
     void advanceTo(long millis) {
         nowMillis = Math.max(nowMillis, millis);
-        while (earliestDeadlineMillis() <= nowMillis) {
-            Deadline first = deadlines.first();
-            remove(first.key());
-            notify("expired", first.key());
+        if (earliestDeadlineMillis() > nowMillis) {
+            return;
         }
+        int sizeBefore = entries.size();
+        List<DeadlineIndex.Page> expired = entries.expireThrough(nowMillis);
+        int left = sizeBefore - entries.size();
+        boolean notifies = notifier.publishes("expired");
+        for (DeadlineIndex.Page page : expired) {
+            left -= page.deadlines.size();
+            if (revision > 0 && left >= RemovalLog.CAPACITY) {
+                revision += page.deadlines.size(); // later removals would displace these
+            } else if (revision > 0) {
+                page.deadlines.forEach(deadline -> removals.add(deadline.key(), ++revision));
+            }
+            if (notifies) {
+                page.deadlines.forEach(deadline -> notify("expired", deadline.key()));
+            }
+        }
+    }
+
+    /** Frees the memory of at most the given number of expired keys. Changes no result. */
+    void reclaim(int maxKeys) {
+        entries.reclaim(maxKeys);
+    }
+
+    int unreclaimedKeys() {
+        return entries.unreclaimedKeys();
     }
 
     /** Stores the value, or removes the key if its deadline has already been reached. */
@@ -160,25 +175,28 @@ final class Keyspace implements ReadView {
 
     /** Removes all keys. */
     void clear() {
-        while (entries.size() > 0) {
-            remove(from(Key.firstAt(0)).iterator().next().getKey());
+        if (revision > 0) {
+            List<Key> logged = entries.lastKeys(RemovalLog.CAPACITY);
+            revision += entries.size() - logged.size();
+            logged.forEach(key -> removals.add(key, ++revision));
         }
+        if (undo != null && undo.flushed == null) {
+            // The original values of the keys that the transaction changed are already counted.
+            undo.retainedBytes += entries.usedBytes();
+            for (Key changed : undo.entries.keySet()) {
+                undo.retainedBytes -= MemoryLimit.sizeOf(changed, entries.get(changed));
+            }
+            undo.flushed = entries;
+        }
+        entries = new ExpiringTable();
     }
 
     /** Sets or removes an entry, and returns whether the key existed. */
     private boolean replace(Key key, @Nullable StoredValue stored) {
-        StoredValue old = stored == null ? entries.remove(key) : entries.put(key, stored);
-        forgetDeadline(key, old);
-        if (stored != null && stored.isVolatile()) {
-            // Share the map's instance of the key, so that its bytes are in memory only once.
-            Key shared = old == null ? key : entries.intern(key);
-            deadlines.add(new Deadline(stored.deadlineMillis(), shared));
-        }
-        long oldBytes = MemoryLimit.sizeOf(key, old);
-        usedBytes += MemoryLimit.sizeOf(key, stored) - oldBytes;
-        if (undo != null && !undo.entries.containsKey(key)) {
+        StoredValue old = entries.replace(key, stored);
+        if (undo != null && undo.flushed == null && !undo.entries.containsKey(key)) {
             undo.entries.put(key, old);
-            undo.retainedBytes += oldBytes;
+            undo.retainedBytes += MemoryLimit.sizeOf(key, old);
         }
         return old != null;
     }
@@ -204,6 +222,9 @@ final class Keyspace implements ReadView {
         UndoLog ended = undo;
         undo = null;
         if (ended != null) {
+            if (ended.flushed != null) {
+                entries = ended.flushed;
+            }
             ended.entries.forEach(this::replace);
             limit = ended.limit;
             notifier.restore(ended.notifierState);
@@ -226,11 +247,11 @@ final class Keyspace implements ReadView {
 
     /** Estimates the heap that the entries use, including old values kept for a rollback. */
     long usedBytes() {
-        return usedBytes + (undo == null ? 0 : undo.retainedBytes);
+        return entries.usedBytes() + (undo == null ? 0 : undo.retainedBytes);
     }
 
     boolean isFull() {
-        return limit.isExceededBy(usedBytes);
+        return limit.isExceededBy(entries.usedBytes());
     }
 
     MemoryLimit limit() {
@@ -259,12 +280,6 @@ final class Keyspace implements ReadView {
         listener = receiver;
     }
 
-    private void forgetDeadline(Key key, @Nullable StoredValue old) {
-        if (old != null && old.isVolatile()) {
-            deadlines.remove(new Deadline(old.deadlineMillis(), key));
-        }
-    }
-
     @Override
     public @Nullable StoredValue find(Key key) {
         return entries.get(key);
@@ -286,11 +301,11 @@ final class Keyspace implements ReadView {
     }
 
     int volatileKeys() {
-        return deadlines.size();
+        return entries.volatileKeys();
     }
 
     /** Returns the earliest deadline, or {@link StoredValue#NEVER} if no key has one. */
     long earliestDeadlineMillis() {
-        return deadlines.isEmpty() ? StoredValue.NEVER : deadlines.first().millis();
+        return entries.earliestDeadlineMillis();
     }
 }

@@ -31,12 +31,17 @@ public final class KvStore implements PublishingStateMachine {
 
     private static final int NEWEST_SNAPSHOT_FORMAT = 2;
 
+    // The number of expired keys that one log entry frees.
+    static final int RECLAIM_KEYS_PER_BATCH = 256;
+    static final int RECLAIM_KEYS_PER_TICK = 8192;
+
     private final int maxQueryBytes;
     private final Keyspace space = new Keyspace();
     private long lastIndex;
     private volatile Counts counts = new Counts(0, 0, StoredValue.NEVER);
     private volatile Memory memory = new Memory(0, MemoryLimit.NONE);
     private volatile int version = 1;
+    private volatile int unreclaimedKeys;
 
     /** Creates a store for a host with the default memory budget. */
     public KvStore() {
@@ -69,6 +74,11 @@ public final class KvStore implements PublishingStateMachine {
         return counts;
     }
 
+    /** Returns the number of expired keys whose memory this replica has yet to free. */
+    public int unreclaimedKeys() {
+        return unreclaimedKeys;
+    }
+
     /** The estimated size of the data, and its limit. */
     public record Memory(long usedBytes, MemoryLimit limit) {}
 
@@ -94,6 +104,8 @@ public final class KvStore implements PublishingStateMachine {
         space.notifier().publishTo(events);
         Request request = Request.read(command.payload());
         space.advanceTo(command.timestampMillis());
+        space.reclaim(
+                request instanceof Request.Tick ? RECLAIM_KEYS_PER_TICK : RECLAIM_KEYS_PER_BATCH);
         lastIndex = command.position().index();
         Payload answer =
                 request instanceof Request.Batch batch ? run(batch.operations()) : Payload.EMPTY;
@@ -169,6 +181,7 @@ public final class KvStore implements PublishingStateMachine {
     }
 
     private void count() {
+        unreclaimedKeys = space.unreclaimedKeys();
         memory = new Memory(space.usedBytes(), space.limit());
         counts = new Counts(space.size(), space.volatileKeys(), space.earliestDeadlineMillis());
     }

@@ -33,6 +33,19 @@ class ExpiryTickerTest {
     }
 
     @Test
+    void proposesUntilAllExpiredKeysAreFreed() {
+        for (int i = 0; i < 10_000; i++) {
+            set("k" + i, 100);
+        }
+        clock.advance(100);
+        ticker.tick();
+        assertThat(store.counts().keys()).isZero();
+        assertThat(store.unreclaimedKeys()).isPositive();
+        ticker.tick();
+        assertThat(store.unreclaimedKeys()).isZero();
+    }
+
+    @Test
     void hasAtMostOneTickInFlight() {
         set("k", 100);
         clock.advance(100);

@@ -43,7 +43,7 @@ class KeyTableTest {
     private static void assertSameFrom(
             Key first, KeyTable table, SortedMap<Key, StoredValue> model) {
         List<Map.Entry<Key, StoredValue>> entries = new ArrayList<>();
-        table.from(first).forEach(entries::add);
+        table.from(first, KeyTable.NOTHING_EXPIRED).forEach(entries::add);
         assertThat(entries).isEqualTo(List.copyOf(model.tailMap(first).entrySet()));
         assertThat(table.get(first)).isSameAs(model.get(first));
         assertThat(table.size()).isEqualTo(model.size());
