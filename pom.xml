@@ -39,6 +39,7 @@
         <module>raft-config</module>
         <module>raft-metrics-micrometer</module>
         <module>raft-testkit</module>
+        <module>raft-jackson</module>
         <module>raft-coordination</module>
         <module>raft-spring-boot-starter</module>
         <module>examples</module>

@@ -70,6 +70,11 @@
             </dependency>
             <dependency>
                 <groupId>dev.lockstep</groupId>
+                <artifactId>raft-jackson</artifactId>
+                <version>${project.version}</version>
+            </dependency>
+            <dependency>
+                <groupId>dev.lockstep</groupId>
                 <artifactId>raft-testkit</artifactId>
                 <version>${project.version}</version>
             </dependency>

@@ -1,0 +1,82 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+    <modelVersion>4.0.0</modelVersion>
+
+    <parent>
+        <groupId>dev.lockstep</groupId>
+        <artifactId>lockstep-parent</artifactId>
+        <version>0.1.0-SNAPSHOT</version>
+    </parent>
+
+    <artifactId>raft-jackson</artifactId>
+
+    <name>Lockstep Raft state machines on Jackson</name>
+    <description>Codecs and snapshots for state machines that are written with records.</description>
+
+    <properties>
+        <!-- The tests are short: starting more JVMs would cost more than it saves. -->
+        <lockstep.forks>1</lockstep.forks>
+        <!-- Jackson 2, which Spring Boot 3.5 and 4 both manage. Jackson 3 shares its annotations. -->
+        <jackson-core.version>2.21.4</jackson-core.version>
+        <jackson-annotations.version>2.21</jackson-annotations.version>
+    </properties>
+
+    <dependencies>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-core</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>jackson-core</artifactId>
+            <version>${jackson-core.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>com.fasterxml.jackson.core</groupId>
+            <artifactId>jackson-annotations</artifactId>
+            <version>${jackson-annotations.version}</version>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-testkit</artifactId>
+            <scope>test</scope>
+        </dependency>
+    </dependencies>
+
+    <build>
+        <plugins>
+            <plugin>
+                <groupId>org.apache.maven.plugins</groupId>
+                <artifactId>maven-enforcer-plugin</artifactId>
+                <executions>
+                    <execution>
+                        <id>enforce-dependencies</id>
+                        <goals>
+                            <goal>enforce</goal>
+                        </goals>
+                        <configuration>
+                            <rules>
+                                <!-- No databind: its defaults, which change between versions, must not shape stored data. -->
+                                <bannedDependencies>
+                                    <searchTransitive>false</searchTransitive>
+                                    <excludes>
+                                        <exclude>*</exclude>
+                                    </excludes>
+                                    <includes>
+                                        <include>dev.lockstep:raft-core</include>
+                                        <include>com.fasterxml.jackson.core:jackson-core</include>
+                                        <include>com.fasterxml.jackson.core:jackson-annotations</include>
+                                        <include>org.jspecify:jspecify:*:jar:provided</include>
+                                        <include>*:*:*:*:test</include>
+                                    </includes>
+                                </bannedDependencies>
+                            </rules>
+                        </configuration>
+                    </execution>
+                </executions>
+            </plugin>
+        </plugins>
+    </build>
+</project>

@@ -1,0 +1,120 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JacksonException;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonFactoryBuilder;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.node.Codec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Objects;
+
+/** Writes and reads whole JSON documents of one type. This class is thread-safe. */
+final class JsonFormat<T> implements Codec<T> {
+    /** Requests nest less deeply than the state, so that a snapshot can hold any of them. */
+    private static final JsonFactory REQUESTS = factory(100, 1000);
+
+    private static final JsonFactory OTHERS = factory(1000, Integer.MAX_VALUE);
+
+    private final Class<T> type;
+    private final Purpose purpose;
+    private final Shape shape;
+    private final JsonFactory factory;
+
+    JsonFormat(Class<T> type, Purpose purpose) {
+        this.type = Objects.requireNonNull(type, "type");
+        this.purpose = purpose;
+        this.shape = Shapes.root(type, purpose);
+        this.factory = purpose == Purpose.REQUEST ? REQUESTS : OTHERS;
+    }
+
+    /** Sets every limit, since an application can change Jackson's defaults for the whole JVM. */
+    private static JsonFactory factory(int maxDepth, int maxDigits) {
+        return new JsonFactoryBuilder()
+                .disable(StreamReadFeature.AUTO_CLOSE_SOURCE)
+                .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
+                .disable(StreamWriteFeature.AUTO_CLOSE_CONTENT)
+                .streamReadConstraints(
+                        StreamReadConstraints.builder()
+                                .maxNestingDepth(maxDepth)
+                                .maxNumberLength(maxDigits)
+                                .maxStringLength(Integer.MAX_VALUE)
+                                .maxDocumentLength(-1)
+                                .build())
+                .streamWriteConstraints(
+                        StreamWriteConstraints.builder().maxNestingDepth(maxDepth).build())
+                .build();
+    }
+
+    @Override
+    public Payload encode(T value) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try {
+            write(value, bytes);
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+        return Payload.wrap(bytes.toByteArray());
+    }
+
+    @Override
+    public T decode(Payload payload) {
+        try {
+            return read(new ByteArrayInputStream(payload.toByteArray()));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
+    void write(T value, OutputStream target) throws IOException {
+        try (JsonGenerator out = factory.createGenerator(target)) {
+            try {
+                shape.write(value, out, purpose);
+            } catch (RuntimeException | JacksonException e) {
+                throw failure("encode", out.getOutputContext().pathAsPointer().toString(), e);
+            }
+        }
+    }
+
+    @SuppressWarnings({"unchecked", "NullAway"}) // the shape is that of T; a result may be null
+    T read(InputStream source) throws IOException {
+        try (JsonParser in = factory.createParser(source)) {
+            try {
+                in.nextToken();
+                T value = (T) shape.read(in, purpose);
+                if (in.nextToken() != null) {
+                    throw new IllegalArgumentException("more data follows the value");
+                }
+                return value;
+            } catch (RuntimeException | JacksonException e) {
+                throw failure("decode", in.getParsingContext().pathAsPointer().toString(), e);
+            }
+        }
+    }
+
+    @SuppressWarnings("unchecked") // the shape is that of T
+    T copy(T value) {
+        return (T) shape.copyValue(value);
+    }
+
+    private IOException failure(String action, String path, Exception cause) {
+        return new IOException(
+                "cannot "
+                        + action
+                        + " "
+                        + type.getName()
+                        + (path.isEmpty() ? "" : " at " + path)
+                        + ": "
+                        + cause.getMessage(),
+                cause);
+    }
+}

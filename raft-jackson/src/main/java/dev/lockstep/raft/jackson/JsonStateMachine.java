@@ -1,0 +1,68 @@
+package dev.lockstep.raft.jackson;
+
+import dev.lockstep.raft.node.Codecs;
+import dev.lockstep.raft.node.TypedStateMachine;
+import dev.lockstep.raft.spi.SnapshotSource;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.util.Objects;
+
+/**
+ * A state machine whose state is a record. A subclass implements {@code apply} and {@code read},
+ * and this class takes and restores snapshots. {@link JsonCodecs} lists the supported types.
+ *
+ * <p>Keep all state in {@link #state}. Either modify its collections, or replace it with {@link
+ * #setState}. The state must be a tree: a collection that it holds twice is restored as two.
+ *
+ * <p>The collections of the initial and of a restored state are mutable. Linked and sorted ones
+ * keep their order. Hash tables become sorted, so that every replica iterates them alike. Do not
+ * depend on the order of a hash table that {@code apply} creates.
+ *
+ * @param <S> the type of the state
+ * @param <C> the type of commands
+ * @param <Q> the type of queries
+ * @param <R> the type of the results of both
+ */
+public abstract class JsonStateMachine<S, C, Q, R> extends TypedStateMachine<C, Q, R> {
+    private final JsonFormat<S> format;
+    private S state;
+
+    /**
+     * Creates a state machine.
+     *
+     * @param codecs the codecs that clients use too, usually from {@link JsonCodecs}
+     * @param stateType the declared type of the state
+     * @param initial the state before the first command, which is copied
+     * @throws IllegalArgumentException if the state cannot be stored
+     */
+    protected JsonStateMachine(Codecs<C, Q, R> codecs, Class<S> stateType, S initial) {
+        super(codecs);
+        this.format = new JsonFormat<>(stateType, Purpose.STATE);
+        this.state = format.copy(Objects.requireNonNull(initial, "initial"));
+    }
+
+    /** Returns the current state. Do not keep it in a field: a restore replaces it. */
+    protected final S state() {
+        return state;
+    }
+
+    /** Replaces the state. Call it only while applying a command or restoring a snapshot. */
+    protected final void setState(S state) {
+        this.state = Objects.requireNonNull(state, "state");
+    }
+
+    /**
+     * Copies the state's collections and arrays, sharing its immutable values. The returned source
+     * streams the copy as JSON.
+     */
+    @Override
+    public SnapshotSource snapshot() {
+        S captured = format.copy(state);
+        return out -> format.write(captured, out);
+    }
+
+    @Override
+    public void restore(DataInputStream in) throws IOException {
+        setState(format.read(in));
+    }
+}

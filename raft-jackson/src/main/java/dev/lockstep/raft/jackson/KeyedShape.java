@@ -1,0 +1,211 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A set, as an array, or a map, as an array of {@code [key,value]} pairs.
+ *
+ * <p>The declared type gives the {@link Order}, and equal values have equal bytes. The exception is
+ * a plain {@code Set} or {@code Map} in the state: the logic may rely on the order of the instance
+ * that it put there, so that order is stored, as {@code {"linked":[...]}} or {@code
+ * {"sorted":[...]}}.
+ */
+final class KeyedShape extends Shape {
+    private final Order declared;
+    private final Shape keys;
+
+    /** Null for a set. */
+    private final @Nullable Shape values;
+
+    KeyedShape(Order declared, Shape keys, @Nullable Shape values) {
+        this.declared = declared;
+        this.keys = keys;
+        this.values = values;
+    }
+
+    private Collection<?> keysOf(Object value) {
+        return values == null ? (Set<?>) value : ((Map<?, ?>) value).keySet();
+    }
+
+    /** Returns a set's elements or a map's entries. */
+    private Collection<?> itemsOf(Object value) {
+        return values == null ? (Set<?>) value : ((Map<?, ?>) value).entrySet();
+    }
+
+    private Collection<?> itemsOf(Object value, Order order) {
+        if (order == Order.INSERTION || comparatorOf(value) instanceof Shape) {
+            return itemsOf(value);
+        }
+        List<?> items = new ArrayList<>(itemsOf(value));
+        items.sort(this::compareItems);
+        return items;
+    }
+
+    private static @Nullable Comparator<?> comparatorOf(Object value) {
+        if (value instanceof SortedMap<?, ?> map) {
+            return map.comparator();
+        }
+        return value instanceof SortedSet<?> set ? set.comparator() : null;
+    }
+
+    private int compareItems(Object a, Object b) {
+        if (values == null) {
+            return keys.compare(a, b);
+        }
+        Map.Entry<?, ?> first = (Map.Entry<?, ?>) a;
+        Map.Entry<?, ?> second = (Map.Entry<?, ?>) b;
+        int order = keys.compare(first.getKey(), second.getKey());
+        return order != 0 ? order : values.compare(first.getValue(), second.getValue());
+    }
+
+    private Order orderOf(Object value, Purpose purpose) {
+        if (purpose != Purpose.STATE) {
+            return declared;
+        }
+        Order actual = Order.of(keysOf(value)); // also refuses a comparator
+        return declared == Order.CANONICAL ? actual : declared;
+    }
+
+    @Override
+    void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
+        Order order = orderOf(value, purpose);
+        if (order != declared) {
+            out.writeStartObject();
+            out.writeFieldName(order.storedName);
+        }
+        out.writeStartArray();
+        for (Object item : itemsOf(value, order)) {
+            if (values == null) {
+                keys.write(item, out, purpose);
+            } else {
+                out.writeStartArray();
+                keys.write(((Map.Entry<?, ?>) item).getKey(), out, purpose);
+                values.write(((Map.Entry<?, ?>) item).getValue(), out, purpose);
+                out.writeEndArray();
+            }
+        }
+        out.writeEndArray();
+        if (order != declared) {
+            out.writeEndObject();
+        }
+    }
+
+    @Override
+    Object readValue(JsonParser in, Purpose purpose) throws IOException {
+        if (purpose != Purpose.STATE || in.currentToken() != JsonToken.START_OBJECT) {
+            return readItems(in, purpose, declared);
+        }
+        expectNext(in, JsonToken.FIELD_NAME);
+        Order stored = Order.named(in.currentName());
+        in.nextToken();
+        Object value = readItems(in, purpose, declared == Order.CANONICAL ? stored : declared);
+        expectNext(in, JsonToken.END_OBJECT);
+        return value;
+    }
+
+    private Object readItems(JsonParser in, Purpose purpose, Order order) throws IOException {
+        expect(in, JsonToken.START_ARRAY);
+        int count = 0;
+        if (values == null) {
+            Set<@Nullable Object> set = order.newSet(keys);
+            while (in.nextToken() != JsonToken.END_ARRAY) {
+                set.add(keys.read(in, purpose));
+                checkDistinct(++count, set.size());
+            }
+            return set;
+        }
+        Map<@Nullable Object, @Nullable Object> map = order.newMap(keys);
+        while (in.nextToken() != JsonToken.END_ARRAY) {
+            expect(in, JsonToken.START_ARRAY);
+            in.nextToken();
+            Object key = keys.read(in, purpose);
+            in.nextToken();
+            map.put(key, values.read(in, purpose));
+            checkDistinct(++count, map.size());
+            expectNext(in, JsonToken.END_ARRAY);
+        }
+        return map;
+    }
+
+    private static void checkDistinct(int added, int size) {
+        if (added != size) {
+            throw new IllegalArgumentException("a set or map has the same key twice");
+        }
+    }
+
+    @Override
+    Object copyValue(Object value) {
+        Order order = orderOf(value, Purpose.STATE);
+        if (values == null) {
+            Set<@Nullable Object> set = order.newSet(keys);
+            for (Object element : (Set<?>) value) {
+                set.add(keys.copy(element));
+            }
+            checkDistinct(((Set<?>) value).size(), set.size());
+            return set;
+        }
+        if (value instanceof LinkedHashMap<?, ?> linked) {
+            checkInsertionOrder(linked);
+        }
+        Map<?, ?> source = (Map<?, ?>) value;
+        Map<@Nullable Object, @Nullable Object> map = order.newMap(keys);
+        if (keys instanceof ScalarShape<?>) {
+            map.putAll(source); // takes linear time between sorted maps
+            Shape valueShape = values;
+            map.replaceAll((key, item) -> valueShape.copy(item));
+        } else {
+            for (Map.Entry<?, ?> entry : source.entrySet()) {
+                map.put(keys.copy(entry.getKey()), values.copy(entry.getValue()));
+            }
+        }
+        checkDistinct(source.size(), map.size());
+        return map;
+    }
+
+    /** Refuses access order, which only shows in behaviour, and subclasses, which may evict. */
+    @SuppressWarnings({"unchecked", "NonApiType"}) // the clone is emptied first
+    private static void checkInsertionOrder(LinkedHashMap<?, ?> map) {
+        if (map.getClass() == LinkedHashMap.class) {
+            Map<Integer, Integer> probe = (Map<Integer, Integer>) map.clone();
+            probe.clear();
+            probe.put(1, 1);
+            probe.put(2, 2);
+            probe.replace(1, 0);
+            if (probe.keySet().iterator().next() == 1) {
+                return;
+            }
+        }
+        throw new IllegalArgumentException(
+                "the state has a LinkedHashMap in access order or a subclass of it, whose behaviour"
+                        + " a snapshot cannot store. Use a plain LinkedHashMap, and evict in apply");
+    }
+
+    @Override
+    int compareValues(Object a, Object b) {
+        return SequenceShape.compareInOrder(
+                itemsOf(a, Order.CANONICAL), itemsOf(b, Order.CANONICAL), this::compareItems);
+    }
+
+    @Override
+    Object empty() {
+        return values == null ? declared.newSet(keys) : declared.newMap(keys);
+    }
+
+    @Override
+    boolean isEmpty(Object value, Purpose purpose) {
+        return keysOf(value).isEmpty() && orderOf(value, purpose) == declared;
+    }
+}

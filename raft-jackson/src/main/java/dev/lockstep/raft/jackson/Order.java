@@ -1,0 +1,72 @@
+package dev.lockstep.raft.jackson;
+
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.Spliterator;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The iteration order of a set or map, which a restored replica must reproduce. */
+enum Order {
+    /** The order of the keys' {@link Shape}. It replaces the order of a hash table. */
+    CANONICAL("canonical"),
+
+    /** The order of the keys' {@code compareTo}. */
+    NATURAL("sorted"),
+
+    INSERTION("linked");
+
+    final String storedName;
+
+    Order(String storedName) {
+        this.storedName = storedName;
+    }
+
+    /** Returns the order of a set. Its spliterator reports it even through an unmodifiable view. */
+    static Order of(Collection<?> keys) {
+        Spliterator<?> spliterator = keys.spliterator();
+        if (!spliterator.hasCharacteristics(Spliterator.SORTED)) {
+            return spliterator.hasCharacteristics(Spliterator.ORDERED) ? INSERTION : CANONICAL;
+        }
+        Comparator<?> comparator = spliterator.getComparator();
+        if (comparator instanceof Shape) {
+            return CANONICAL;
+        }
+        if (comparator == null || comparator.equals(Comparator.naturalOrder())) {
+            return NATURAL;
+        }
+        throw new IllegalArgumentException(
+                "the state has a sorted set or map with a comparator, which a snapshot cannot store."
+                        + " Use keys that implement Comparable instead");
+    }
+
+    static Order named(String storedName) {
+        for (Order order : values()) {
+            if (order.storedName.equals(storedName)) {
+                return order;
+            }
+        }
+        throw Shape.unknown("order", storedName, Order.class);
+    }
+
+    Map<@Nullable Object, @Nullable Object> newMap(Shape keys) {
+        return switch (this) {
+            case CANONICAL -> new TreeMap<>(keys);
+            case NATURAL -> new TreeMap<>();
+            case INSERTION -> new LinkedHashMap<>();
+        };
+    }
+
+    Set<@Nullable Object> newSet(Shape keys) {
+        return switch (this) {
+            case CANONICAL -> new TreeSet<>(keys);
+            case NATURAL -> new TreeSet<>();
+            case INSERTION -> new LinkedHashSet<>();
+        };
+    }
+}

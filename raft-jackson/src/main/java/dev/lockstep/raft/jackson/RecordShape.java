@@ -1,0 +1,186 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Field;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A record, as an object whose members are sorted by stored name. Empty components are left out, so
+ * a release that adds one writes the same bytes as its predecessor until it uses the component.
+ */
+final class RecordShape extends Shape {
+    private final Class<?> type;
+    private final Constructor<?> constructor;
+    private final StoredNames<Integer> positions;
+    private final List<Component> declared = new ArrayList<>();
+    private final List<Component> sorted = new ArrayList<>();
+
+    private record Component(String name, Field field, Shape shape, boolean nullable) {
+        // An accessor may be overridden to return something other than the stored value.
+        @Nullable Object of(Object record) {
+            try {
+                return field.get(record);
+            } catch (IllegalAccessException e) {
+                throw new IllegalStateException(e);
+            }
+        }
+    }
+
+    RecordShape(Class<?> type) {
+        this.type = type;
+        this.positions = new StoredNames<>("component", type);
+        try {
+            constructor =
+                    type.getDeclaredConstructor(
+                            Stream.of(type.getRecordComponents())
+                                    .map(RecordComponent::getType)
+                                    .toArray(Class<?>[]::new));
+        } catch (NoSuchMethodException e) {
+            throw new IllegalArgumentException(type.getName() + " has no canonical constructor", e);
+        }
+    }
+
+    /** Completes the shape. This is a separate step because a record may contain its own type. */
+    void resolve(Shapes shapes) {
+        for (RecordComponent component : type.getRecordComponents()) {
+            Field field = Shapes.field(type, component.getName());
+            String place = type.getName() + "." + component.getName();
+            Shapes.refuseClassNames(field, place);
+            if (!field.trySetAccessible()) {
+                throw notOpen();
+            }
+            declared.add(
+                    new Component(
+                            positions.add(field, declared.size()),
+                            field,
+                            shapes.ofComponent(component.getGenericType(), place),
+                            isNullable(field)));
+        }
+        if (!constructor.trySetAccessible()) {
+            throw notOpen();
+        }
+        sorted.addAll(declared);
+        sorted.sort(Comparator.comparing(Component::name));
+    }
+
+    private IllegalArgumentException notOpen() {
+        return new IllegalArgumentException(
+                "cannot access "
+                        + type.getName()
+                        + ". Add \"opens "
+                        + type.getPackageName()
+                        + ";\" to its module-info.java");
+    }
+
+    private static boolean isNullable(Field field) {
+        return !field.getType().isPrimitive()
+                && Stream.concat(
+                                Stream.of(field.getAnnotations()),
+                                Stream.of(field.getAnnotatedType().getAnnotations()))
+                        .anyMatch(
+                                annotation ->
+                                        annotation
+                                                .annotationType()
+                                                .getSimpleName()
+                                                .equals("Nullable"));
+    }
+
+    @Override
+    void writeValue(Object record, JsonGenerator out, Purpose purpose) throws IOException {
+        out.writeStartObject();
+        for (Component component : sorted) {
+            Object value = component.of(record);
+            boolean empty =
+                    component.nullable()
+                            ? value == null
+                            : value != null && component.shape().isEmpty(value, purpose);
+            if (!empty) {
+                out.writeFieldName(component.name());
+                component.shape().write(value, out, purpose);
+            }
+        }
+        out.writeEndObject();
+    }
+
+    @Override
+    Object readValue(JsonParser in, Purpose purpose) throws IOException {
+        expect(in, JsonToken.START_OBJECT);
+        @Nullable Object[] values = new Object[declared.size()];
+        boolean[] present = new boolean[values.length];
+        while (in.nextToken() == JsonToken.FIELD_NAME) {
+            int position = positions.get(in.currentName());
+            Component component = declared.get(position);
+            if (present[position]) {
+                throw new IllegalArgumentException("\"" + component.name() + "\" appears twice");
+            }
+            present[position] = true;
+            if (in.nextToken() != JsonToken.VALUE_NULL || !component.nullable()) {
+                values[position] = component.shape().read(in, purpose);
+            }
+        }
+        for (int i = 0; i < values.length; i++) {
+            Component component = declared.get(i);
+            if (!present[i] && !component.nullable()) {
+                values[i] = component.shape().empty();
+                if (values[i] == null) {
+                    throw new IllegalArgumentException(
+                            "the component \""
+                                    + component.name()
+                                    + "\" of "
+                                    + type.getName()
+                                    + " is missing. If it was added after this value was written, declare it as Optional");
+                }
+            }
+        }
+        return create(values);
+    }
+
+    @Override
+    @SuppressWarnings("ReferenceEquality") // an immutable value is its own copy
+    Object copyValue(Object record) {
+        @Nullable Object[] values = new Object[declared.size()];
+        boolean immutable = true;
+        for (int i = 0; i < values.length; i++) {
+            Object value = declared.get(i).of(record);
+            values[i] = declared.get(i).shape().copy(value);
+            immutable &= values[i] == value;
+        }
+        return immutable ? record : create(values);
+    }
+
+    private Object create(@Nullable Object[] values) {
+        try {
+            return constructor.newInstance(values);
+        } catch (InvocationTargetException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw new IllegalArgumentException(
+                    "the constructor of " + type.getName() + " threw " + e.getCause(),
+                    e.getCause());
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    int compareValues(Object a, Object b) {
+        for (Component component : sorted) {
+            int order = component.shape().compare(component.of(a), component.of(b));
+            if (order != 0) {
+                return order;
+            }
+        }
+        return 0;
+    }
+}

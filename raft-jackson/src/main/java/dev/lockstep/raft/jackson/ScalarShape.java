@@ -1,0 +1,226 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.NumberOutput;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A value that is one JSON token. */
+final class ScalarShape<T> extends Shape {
+    /** Larger exponents would let a short command start a computation without end. */
+    private static final int MAX_REQUEST_SCALE = 1000;
+
+    private static final Map<Class<?>, Shape> BUILT_IN = new HashMap<>();
+
+    private enum Syntax {
+        STRING,
+        BOOLEAN,
+        INTEGER,
+        DECIMAL,
+        /** A number, or a string for NaN and the infinities. */
+        FLOATING
+    }
+
+    static {
+        add(String.class, Syntax.STRING, text -> text);
+        add(UUID.class, Syntax.STRING, UUID::fromString);
+        add(Instant.class, Syntax.STRING, Instant::parse);
+        add(Duration.class, Syntax.STRING, Duration::parse);
+        add(LocalDate.class, Syntax.STRING, LocalDate::parse);
+        add(LocalTime.class, Syntax.STRING, LocalTime::parse);
+        add(LocalDateTime.class, Syntax.STRING, LocalDateTime::parse);
+        add(OffsetDateTime.class, Syntax.STRING, OffsetDateTime::parse);
+        add(BigInteger.class, Syntax.INTEGER, BigInteger::new);
+        add(Boolean.class, Syntax.BOOLEAN, Boolean::valueOf).addPrimitive(boolean.class, false);
+        add(Byte.class, Syntax.INTEGER, Byte::valueOf).addPrimitive(byte.class, (byte) 0);
+        add(Short.class, Syntax.INTEGER, Short::valueOf).addPrimitive(short.class, (short) 0);
+        add(Integer.class, Syntax.INTEGER, Integer::valueOf).addPrimitive(int.class, 0);
+        add(Long.class, Syntax.INTEGER, Long::valueOf).addPrimitive(long.class, 0L);
+        add(Character.class, Syntax.STRING, ScalarShape::character).addPrimitive(char.class, '\0');
+        // Double.toString changed in Java 19. This is the shortest form on every JDK.
+        add(
+                        Double.class,
+                        Syntax.FLOATING,
+                        Double::valueOf,
+                        d -> NumberOutput.toString(d, true),
+                        Double::compare)
+                .addPrimitive(double.class, 0.0);
+        add(
+                        Float.class,
+                        Syntax.FLOATING,
+                        Float::valueOf,
+                        f -> NumberOutput.toString(f, true),
+                        Float::compare)
+                .addPrimitive(float.class, 0.0f);
+        add(
+                BigDecimal.class,
+                Syntax.DECIMAL,
+                BigDecimal::new,
+                BigDecimal::toString,
+                Comparator.<BigDecimal>naturalOrder().thenComparingInt(BigDecimal::scale));
+        add(
+                byte[].class,
+                Syntax.STRING,
+                Base64.getDecoder()::decode,
+                Base64.getEncoder()::encodeToString,
+                Arrays::compare);
+    }
+
+    private final Class<T> type;
+    private final Syntax syntax;
+    private final Function<String, T> parse;
+    private final Function<T, String> format;
+    private final Comparator<? super T> order;
+    private final @Nullable T zero;
+
+    private ScalarShape(
+            Class<T> type,
+            Syntax syntax,
+            Function<String, T> parse,
+            Function<T, String> format,
+            Comparator<? super T> order,
+            @Nullable T zero) {
+        this.type = type;
+        this.syntax = syntax;
+        this.parse = parse;
+        this.format = format;
+        this.order = order;
+        this.zero = zero;
+    }
+
+    static @Nullable Shape builtIn(Class<?> type) {
+        return BUILT_IN.get(type);
+    }
+
+    /** Returns the shape of an enum, which is stored by name and ordered as in an EnumSet. */
+    static <T> Shape ofEnum(Class<T> type) {
+        StoredNames<T> constants = new StoredNames<>("constant", type);
+        Map<T, String> names = new HashMap<>();
+        for (T constant : type.getEnumConstants()) {
+            names.put(
+                    constant,
+                    constants.add(Shapes.field(type, ((Enum<?>) constant).name()), constant));
+        }
+        return new ScalarShape<>(
+                type,
+                Syntax.STRING,
+                constants::get,
+                constant -> Objects.requireNonNull(names.get(constant)),
+                (a, b) -> compareConstants(a, b),
+                null);
+    }
+
+    @SuppressWarnings("EnumOrdinal") // the declared order is the one that applications expect
+    private static int compareConstants(Object a, Object b) {
+        return Integer.compare(((Enum<?>) a).ordinal(), ((Enum<?>) b).ordinal());
+    }
+
+    private static <T extends Comparable<? super T>> ScalarShape<T> add(
+            Class<T> type, Syntax syntax, Function<String, T> parse) {
+        return add(type, syntax, parse, Object::toString, Comparator.<T>naturalOrder());
+    }
+
+    private static <T> ScalarShape<T> add(
+            Class<T> type,
+            Syntax syntax,
+            Function<String, T> parse,
+            Function<T, String> format,
+            Comparator<T> order) {
+        ScalarShape<T> shape = new ScalarShape<>(type, syntax, parse, format, order, null);
+        BUILT_IN.put(type, shape);
+        return shape;
+    }
+
+    private void addPrimitive(Class<T> primitive, T zero) {
+        BUILT_IN.put(primitive, new ScalarShape<>(type, syntax, parse, format, order, zero));
+    }
+
+    private static Character character(String text) {
+        if (text.length() != 1) {
+            throw new IllegalArgumentException("expected one character but found " + text.length());
+        }
+        return text.charAt(0);
+    }
+
+    private static boolean isNonFinite(String text) {
+        return text.equals("NaN") || text.equals("Infinity") || text.equals("-Infinity");
+    }
+
+    @Override
+    void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException {
+        String text = format.apply(type.cast(value));
+        if (syntax == Syntax.STRING || syntax == Syntax.FLOATING && isNonFinite(text)) {
+            out.writeString(text);
+        } else {
+            out.writeRawValue(text);
+        }
+    }
+
+    @Override
+    Object readValue(JsonParser in, Purpose purpose) throws IOException {
+        JsonToken token = in.currentToken();
+        boolean matches =
+                token != null
+                        && switch (syntax) {
+                            case STRING -> token == JsonToken.VALUE_STRING;
+                            case BOOLEAN -> token.isBoolean();
+                            case INTEGER -> token == JsonToken.VALUE_NUMBER_INT;
+                            case DECIMAL -> token.isNumeric();
+                            case FLOATING -> token.isNumeric() || isNonFinite(in.getText());
+                        };
+        if (!matches) {
+            throw new IllegalArgumentException(
+                    "expected " + type.getSimpleName() + " but found " + token);
+        }
+        T value = parse.apply(in.getText());
+        if (purpose == Purpose.REQUEST
+                && value instanceof BigDecimal decimal
+                && Math.abs((long) decimal.scale()) > MAX_REQUEST_SCALE) {
+            throw new IllegalArgumentException(
+                    "the scale of a BigDecimal ("
+                            + decimal.scale()
+                            + ") must be within "
+                            + MAX_REQUEST_SCALE
+                            + " of zero");
+        }
+        return value;
+    }
+
+    @Override
+    Object copyValue(Object value) {
+        return value instanceof byte[] bytes ? bytes.clone() : value;
+    }
+
+    @Override
+    int compareValues(Object a, Object b) {
+        return order.compare(type.cast(a), type.cast(b));
+    }
+
+    @Override
+    @Nullable Object empty() {
+        return zero;
+    }
+
+    @Override
+    boolean isEmpty(Object value, Purpose purpose) {
+        return value.equals(zero);
+    }
+}

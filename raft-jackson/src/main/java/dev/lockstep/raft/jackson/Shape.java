@@ -1,0 +1,98 @@
+package dev.lockstep.raft.jackson;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The JSON form of one declared type. {@link Shapes} builds all shapes at start, so the input can
+ * only select among them, and never names a class. Shapes are thread-safe once built.
+ *
+ * <p>The mapping is defined here, on Jackson's streaming API, because stored bytes must outlive any
+ * change to the defaults of an object mapper. As a comparator, a shape gives the canonical order of
+ * its values: total, consistent with {@code equals}, and the same in every process.
+ */
+abstract class Shape implements Comparator<@Nullable Object> {
+    abstract void writeValue(Object value, JsonGenerator out, Purpose purpose) throws IOException;
+
+    /** Reads from the current token, and leaves the parser on the value's last token. */
+    abstract Object readValue(JsonParser in, Purpose purpose) throws IOException;
+
+    /** Returns what a restore would produce, sharing only immutable parts with the value. */
+    abstract Object copyValue(Object value);
+
+    abstract int compareValues(Object a, Object b);
+
+    /** Returns the value of a record component that is not stored, or null if it is required. */
+    @Nullable Object empty() {
+        return null;
+    }
+
+    /** Returns whether {@link #empty} can stand in for the value. */
+    boolean isEmpty(Object value, Purpose purpose) {
+        return false;
+    }
+
+    final void write(@Nullable Object value, JsonGenerator out, Purpose purpose)
+            throws IOException {
+        if (value != null) {
+            writeValue(value, out, purpose);
+        } else {
+            checkNullAllowed(purpose);
+            out.writeNull();
+        }
+    }
+
+    final @Nullable Object read(JsonParser in, Purpose purpose) throws IOException {
+        if (in.currentToken() != JsonToken.VALUE_NULL) {
+            return readValue(in, purpose);
+        }
+        checkNullAllowed(purpose);
+        return null;
+    }
+
+    final @Nullable Object copy(@Nullable Object value) {
+        return value == null ? null : copyValue(value);
+    }
+
+    @Override
+    public final int compare(@Nullable Object a, @Nullable Object b) {
+        if (a == null || b == null) {
+            return Boolean.compare(a != null, b != null);
+        }
+        return compareValues(a, b);
+    }
+
+    static void expect(JsonParser in, JsonToken token) {
+        if (in.currentToken() != token) {
+            throw new IllegalArgumentException(
+                    "expected " + token + " but found " + in.currentToken());
+        }
+    }
+
+    static void expectNext(JsonParser in, JsonToken token) throws IOException {
+        in.nextToken();
+        expect(in, token);
+    }
+
+    static IllegalArgumentException unknown(String kind, String name, Class<?> owner) {
+        return new IllegalArgumentException(
+                owner.getName()
+                        + " has no "
+                        + kind
+                        + " \""
+                        + (name.length() > 100 ? name.substring(0, 100) + "..." : name)
+                        + "\". If a newer release wrote it, upgrade this process. If it was"
+                        + " renamed or removed, declare it again under its stored name");
+    }
+
+    private static void checkNullAllowed(Purpose purpose) {
+        if (purpose == Purpose.REQUEST) {
+            throw new IllegalArgumentException(
+                    "null is not allowed. If a component may be absent, declare it as Optional");
+        }
+    }
+}

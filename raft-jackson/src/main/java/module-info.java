@@ -1,0 +1,9 @@
+/** State machines whose commands, queries and state are records, stored as JSON. */
+module dev.lockstep.raft.jackson {
+    requires transitive dev.lockstep.raft.core;
+    requires transitive com.fasterxml.jackson.annotation;
+    requires com.fasterxml.jackson.core;
+    requires static org.jspecify;
+
+    exports dev.lockstep.raft.jackson;
+}
