@@ -38,6 +38,10 @@
             <artifactId>raft-client</artifactId>
         </dependency>
         <dependency>
+            <groupId>org.slf4j</groupId>
+            <artifactId>slf4j-api</artifactId>
+        </dependency>
+        <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-admin</artifactId>
             <optional>true</optional>

@@ -4,6 +4,7 @@ module dev.lockstep.raft.config {
     requires transitive dev.lockstep.raft.core;
     requires transitive dev.lockstep.raft.storage;
     requires transitive dev.lockstep.raft.transport.netty;
+    requires org.slf4j;
     requires static dev.lockstep.raft.admin;
     requires static org.jspecify;
 

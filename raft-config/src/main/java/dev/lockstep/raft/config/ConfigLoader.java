@@ -39,6 +39,11 @@ public final class ConfigLoader {
 
     ConfigLoader() {}
 
+    /** Returns every key except those under {@code groups}, for sources that cannot be listed. */
+    public static List<String> keys() {
+        return Keys.ALL;
+    }
+
     /**
      * Adds a properties file in UTF-8, or in UTF-16 with a byte order mark.
      *

@@ -44,7 +44,9 @@ public final class HostConfig {
         cluster = settings.require("cluster").as(value -> new ClusterId(Values.text(value)));
         node = settings.require("node").as(value -> NodeId.of(Values.text(value)));
         peers = readPeers(settings, node);
-        directory = settings.require("storage.directory").as(Values::path);
+        directory =
+                settings.require("storage.directory")
+                        .as(value -> Locations.dataDirectory(value, Path.of("")));
         options = readOptions(settings);
         groupSettings.forEach(
                 (group, overrides) ->
@@ -135,7 +137,7 @@ public final class HostConfig {
         return peers;
     }
 
-    /** Returns the data directory as it was given. */
+    /** Returns the data directory, which is relative if it was given so. */
     public Path directory() {
         return directory;
     }

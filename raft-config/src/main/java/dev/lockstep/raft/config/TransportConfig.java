@@ -8,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,7 +37,7 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
                         .filter(key -> key.startsWith("tls."))
                         .findFirst()
                         .orElse(null);
-        if (tlsKey == null) {
+        if (tlsKey == null || filesAreCleared(settings)) {
             if (!plaintext) {
                 requireLoopback(peers, options.bindAddress());
             }
@@ -46,6 +47,16 @@ record TransportConfig(NettyOptions options, @Nullable TlsOptions tls) {
             throw conflict(settings, PLAINTEXT, tlsKey);
         }
         return new TransportConfig(options, settings.apply(Keys.TLS, credentials(settings)));
+    }
+
+    /** A later source cannot remove a key, so it turns TLS off by emptying every file's name. */
+    private static boolean filesAreCleared(Settings settings) {
+        List<String> files =
+                Stream.of("tls.certificate", "tls.key", "tls.trusted", KEY_STORE, TRUST_STORE)
+                        .filter(settings::has)
+                        .map(key -> settings.require(key).value().toString())
+                        .toList();
+        return !files.isEmpty() && files.stream().allMatch(String::isBlank);
     }
 
     NettyTransport create() {

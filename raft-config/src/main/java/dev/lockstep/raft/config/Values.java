@@ -139,6 +139,7 @@ final class Values {
         if (text.contains("-----BEGIN") || text.startsWith("LS0tLS1CRUdJT")) { // PEM in Base64
             throw new IllegalArgumentException("expected the path of a file, not its contents");
         }
+        text = Locations.toPlainPath(text);
         if (text.chars().anyMatch(Character::isISOControl)) {
             throw new IllegalArgumentException(
                     "the path has a control character; in a properties file, write \\ as \\\\ or /");
