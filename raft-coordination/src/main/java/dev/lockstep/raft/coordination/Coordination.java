@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -226,6 +227,19 @@ public final class Coordination implements AutoCloseable {
     /** Returns a semaphore. All its concurrent users must state the same capacity. */
     public FencedSemaphore semaphore(String name, int capacity) {
         return new QueueSemaphore(Wire.checkName(name), capacity, permits);
+    }
+
+    /**
+     * Ends the blocking calls that wait for a lock, permits, a latch or a rate limiter, so that an
+     * application can stop its threads before {@link #close}, even without a quorum. The calls
+     * throw {@link dev.lockstep.raft.model.NotDone} ({@code CLOSED}) and leave their queues. Held
+     * locks, elections, asynchronous calls and later calls are not affected.
+     *
+     * @param minAge spares calls that have waited for less than this
+     * @return the number of calls that were ended
+     */
+    public int abortWaits(Duration minAge) {
+        return connection.blockedCalls().abort(TimeUnit.NANOSECONDS.convert(minAge));
     }
 
     /**

@@ -114,7 +114,7 @@ public final class DistributedCountDownLatch {
         }
         CompletableFuture<Boolean> opened = waiters.await(name, timeout);
         try {
-            return connection.awaitInterruptibly(opened);
+            return connection.blockedCalls().awaitInterruptibly(opened);
         } finally {
             opened.cancel(false);
         }

@@ -48,7 +48,7 @@ final class Permits {
         }
         Handle handle = start(request, timeout);
         try {
-            return connection.awaitInterruptibly(handle.result());
+            return connection.blockedCalls().awaitInterruptibly(handle.result());
         } catch (InterruptedException | RuntimeException e) {
             handle.abandon();
             throw e;
@@ -56,7 +56,13 @@ final class Permits {
     }
 
     Optional<Permit> acquireUninterruptibly(PermitRequest request, @Nullable Duration timeout) {
-        return connection.await(start(request, timeout).result());
+        Handle handle = start(request, timeout);
+        try {
+            return connection.blockedCalls().await(handle.result());
+        } catch (RuntimeException e) {
+            handle.abandon();
+            throw e;
+        }
     }
 
     /** Turns a write lock that this object granted into a read lock, and waits for that. */

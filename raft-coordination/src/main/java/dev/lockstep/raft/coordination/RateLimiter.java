@@ -72,7 +72,7 @@ public final class RateLimiter {
         }
         CompletableFuture<Boolean> taken = waiters.acquire(limit, tokens, timeout);
         try {
-            return connection.awaitInterruptibly(taken);
+            return connection.blockedCalls().awaitInterruptibly(taken);
         } catch (InterruptedException e) {
             if (taken.cancel(false) || taken.isCompletedExceptionally()) {
                 throw e;

@@ -12,6 +12,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
@@ -50,6 +51,17 @@ final class CoordinationConfiguration {
         return MemberConfiguration.joins(environment)
                 ? builder.join(host.get())
                 : builder.open(host.get());
+    }
+
+    @Bean
+    @Lazy(false)
+    ShutdownWatchdog lockstepShutdownWatchdog(
+            ApplicationContext context, Coordination coordination) {
+        Duration phase =
+                Binder.get(context.getEnvironment())
+                        .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
+                        .orElse(Duration.ofSeconds(30));
+        return new ShutdownWatchdog(context, coordination, phase.dividedBy(2));
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -61,6 +61,7 @@ public final class Connection {
     private final LeaseOrigins origins = new LeaseOrigins();
     private final Set<Runnable> closers = new LinkedHashSet<>();
     private final Set<Feed> feeds = ConcurrentHashMap.newKeySet();
+    private final BlockedCalls blockedCalls = new BlockedCalls(this);
     private volatile boolean closed;
 
     /** Creates a connection that runs on daemon threads, unless workers are given. */
@@ -110,6 +111,10 @@ public final class Connection {
     /** Returns the serial executor for application code. */
     public Executor callbacks() {
         return callbacks::execute;
+    }
+
+    public BlockedCalls blockedCalls() {
+        return blockedCalls;
     }
 
     public boolean isClosed() {

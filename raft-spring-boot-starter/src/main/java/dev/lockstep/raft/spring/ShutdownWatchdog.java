@@ -1,0 +1,107 @@
+package dev.lockstep.raft.spring;
+
+import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.NotDone;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.core.Ordered;
+
+/**
+ * Aborts waits that would hold up the shutdown. Spring waits for running jobs and requests before
+ * it closes {@link Coordination}, and a call such as {@code lock()} outlasts any outage.
+ *
+ * <p>Closing {@code Coordination} early would end those calls too, but could release a lock under
+ * which another job still works.
+ */
+final class ShutdownWatchdog
+        implements ApplicationListener<ContextClosedEvent>, Ordered, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ShutdownWatchdog.class);
+    private static final long PAUSE_MILLIS = 250;
+
+    /** Long enough for an election with the default timeout. */
+    private static final long OUTAGE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private final ApplicationContext context;
+    private final Coordination coordination;
+    private final Duration maxWait;
+    private final Thread thread = new Thread(this::watch, "spring-shutdown-watchdog");
+
+    /** With a quorum, a wait may last for {@code maxWait} of the shutdown. */
+    ShutdownWatchdog(ApplicationContext context, Coordination coordination, Duration maxWait) {
+        this.context = context;
+        this.coordination = coordination;
+        this.maxWait = maxWait;
+        thread.setDaemon(true);
+    }
+
+    /** First, because another listener may wait for a job. */
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        // The events of child contexts arrive here too.
+        if (context.equals(event.getApplicationContext())
+                && thread.getState() == Thread.State.NEW) {
+            thread.start();
+        }
+    }
+
+    private void watch() {
+        long startNanos = System.nanoTime();
+        long answeredNanos = startNanos;
+        try {
+            while (true) {
+                Thread.sleep(PAUSE_MILLIS);
+                if (groupAnswers()) {
+                    answeredNanos = System.nanoTime();
+                }
+                if (System.nanoTime() - answeredNanos >= OUTAGE_NANOS) {
+                    abort(Duration.ofMillis(PAUSE_MILLIS), "the cluster does not answer");
+                } else if (System.nanoTime() - startNanos >= maxWait.toNanos()) {
+                    abort(maxWait, "half of spring.lifecycle.timeout-per-shutdown-phase is over");
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean groupAnswers() throws InterruptedException {
+        Future<?> read = coordination.map("health").getAsync("probe");
+        try {
+            read.get(OUTAGE_NANOS, TimeUnit.NANOSECONDS);
+            return true;
+        } catch (ExecutionException e) {
+            // A client that may not read this map has still reached the cluster.
+            return e.getCause() instanceof NotDone notDone
+                    && notDone.reason() == NotDone.Reason.REFUSED;
+        } catch (TimeoutException e) {
+            return false;
+        } finally {
+            read.cancel(false);
+        }
+    }
+
+    private void abort(Duration minAge, String reason) {
+        int aborted = coordination.abortWaits(minAge);
+        if (aborted > 0) {
+            LOG.warn("Aborted {} blocked calls to let the application stop: {}", aborted, reason);
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}
