@@ -8,11 +8,13 @@ import dev.lockstep.raft.coordination.map.Transaction;
 import dev.lockstep.raft.coordination.map.Write;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.Supplier;
 import net.javacrumbs.shedlock.core.AbstractSimpleLock;
 import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 
 /**
  * A ShedLock provider that stores each lock's end time in the map {@code shedlock}. Thread-safe.
@@ -20,6 +22,8 @@ import net.javacrumbs.shedlock.core.SimpleLock;
  * <p>It uses no lease: a lease would end before {@code lockAtLeastFor} when its holder exits, and
  * outlast {@code lockAtMostFor} after a leader change. Times come from the applications' clocks,
  * which ShedLock assumes to be synchronized.
+ *
+ * <p>A call that fails, as during an outage, throws {@link LockException} with the original cause.
  */
 public final class LockstepLockProvider implements ExtensibleLockProvider {
     private final DistributedMap locks;
@@ -31,7 +35,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
 
     @Override
     public Optional<SimpleLock> lock(LockConfiguration config) {
-        KeyValue current = locks.get(config.getName()).orElse(null);
+        KeyValue current = call(config, () -> locks.get(config.getName())).orElse(null);
         if (current == null) {
             return acquireIf(Compare.absent(config.getName()), config);
         }
@@ -43,13 +47,28 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
     private Optional<SimpleLock> acquireIf(Compare unchanged, LockConfiguration config) {
         Instant until = config.getLockAtMostUntil();
         Transaction.Result result =
-                locks.commit(
-                        Transaction.when(unchanged)
-                                .then(Write.put(config.getName(), until.toString())));
+                commitIf(unchanged, Write.put(config.getName(), until.toString()), config);
         // An election can delay the commit until the lock has already ended.
         return result.succeeded() && isAhead(until)
                 ? Optional.of(new HeldLock(config, result.revision()))
                 : Optional.empty();
+    }
+
+    private Transaction.Result commitIf(Compare condition, Write write, LockConfiguration config) {
+        return call(config, () -> locks.commit(Transaction.when(condition).then(write)));
+    }
+
+    private static <T> T call(LockConfiguration config, Supplier<T> operation) {
+        try {
+            return operation.get();
+        } catch (RuntimeException e) {
+            throw new LockException(
+                    "cannot read or change the lock '"
+                            + config.getName()
+                            + "'; if it is taken, it ends after lockAtMostFor at the latest: "
+                            + e.getMessage(),
+                    e);
+        }
     }
 
     private static boolean isAhead(Instant time) {
@@ -70,7 +89,7 @@ public final class LockstepLockProvider implements ExtensibleLockProvider {
             String name = lockConfiguration.getName();
             Instant until = lockConfiguration.getLockAtLeastUntil();
             Write release = isAhead(until) ? Write.put(name, until.toString()) : Write.delete(name);
-            locks.commit(Transaction.when(stillOwned).then(release));
+            commitIf(stillOwned, release, lockConfiguration);
         }
 
         @Override

@@ -1,8 +1,11 @@
 package dev.lockstep.raft.spring;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.lockstep.raft.coordination.Coordination;
+import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.node.RaftHost;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
@@ -18,6 +21,7 @@ import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
+import net.javacrumbs.shedlock.support.LockException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,6 +61,23 @@ class LockstepLockProviderTest {
                             assertThat(lock(context, "finished", 2)).isPresent();
                             assertThat(lock(context, "abandoned", 9)).isEmpty();
                             assertThat(lock(context, "abandoned", 10)).isPresent();
+                        });
+    }
+
+    @Test
+    void everyFailureIsALockException() {
+        Applications.in(directory)
+                .run(
+                        context -> {
+                            SimpleLock first = lock(context, "first", 0).orElseThrow();
+                            SimpleLock second = lock(context, "second", 0).orElseThrow();
+                            context.getBean(RaftHost.class).close();
+                            assertThatThrownBy(() -> lock(context, "third", 0))
+                                    .isInstanceOf(LockException.class)
+                                    .hasCauseInstanceOf(NotDone.class);
+                            assertThatThrownBy(first::unlock).isInstanceOf(LockException.class);
+                            assertThatThrownBy(() -> second.extend(AT_MOST, AT_LEAST))
+                                    .isInstanceOf(LockException.class);
                         });
     }
 
