@@ -5,18 +5,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.env.CompositePropertySource;
+import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.ConfigurableEnvironment;
-import org.springframework.core.env.EnumerablePropertySource;
+import org.springframework.core.env.Environment;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -29,55 +27,85 @@ final class EnvironmentSettings {
             List.of(
                     "enabled",
                     "join",
+                    "temporary",
                     "coordination.enabled",
                     "coordination.group",
                     "coordination.client-name",
                     "coordination.stale-after",
                     "coordination.lease-ttl");
 
+    /** What a temporary node ignores: its identity, its directory and all that uses the network. */
+    private static final Pattern DEPLOYMENT_KEY =
+            Pattern.compile(
+                    "lockstep(cluster|node|peer|seed|storagedirectory|transport|tls|admin|client|autopilot).*");
+
     private static final Logger LOG = LoggerFactory.getLogger(EnvironmentSettings.class);
-    private static final Pattern KEY =
-            Pattern.compile("(?i)(lockstep[._].+?)(?:[\\[_](\\d{1,4})[\\]_]?)?");
     private static final Pattern DATA_SIZE = Pattern.compile("(?i)^\\s*([\\d.]+\\s*[KMGT])B\\s*$");
 
     private final ConfigurableEnvironment environment;
 
+    private final boolean temporary;
+
     /** Lowest precedence first, which is the loader's order. */
-    private final List<EnumerablePropertySource<?>> sources = new ArrayList<>();
+    private final List<PropertyLayer> layers = new ArrayList<>();
 
     EnvironmentSettings(ConfigurableEnvironment environment) {
         this.environment = environment;
-        environment.getPropertySources().forEach(this::collect);
+        temporary = isTemporary(environment);
+        for (PropertySource<?> source : environment.getPropertySources()) {
+            PropertyLayer.of(source).forEach(layer -> layers.add(0, layer));
+        }
     }
 
-    private void collect(PropertySource<?> source) {
-        if (source instanceof CompositePropertySource composite) {
-            composite.getPropertySources().forEach(this::collect);
-        } else if (source instanceof EnumerablePropertySource<?> enumerable) {
-            sources.add(0, enumerable);
-        }
+    static boolean isTemporary(Environment environment) {
+        return Binder.get(environment).bind("lockstep.temporary", Boolean.class).orElse(false);
+    }
+
+    boolean isTemporary() {
+        return temporary;
     }
 
     /** Returns whether a key is set in any spelling, even to an empty value. */
     boolean has(String key) {
-        return environment.containsProperty("lockstep." + key)
-                || sources.stream()
-                        .flatMap(source -> read(source).keySet().stream())
-                        .anyMatch(name -> spells(name, key));
+        return !isIgnored("lockstep." + key)
+                && (environment.containsProperty("lockstep." + key)
+                        || names().anyMatch(name -> spells(name, key)));
     }
 
     /** Returns the names, as they were written, of the settings that start with a key. */
     List<String> startingWith(String key) {
-        return sources.stream()
-                .flatMap(source -> read(source).keySet().stream())
-                .filter(name -> fold(name).startsWith(fold("lockstep." + key)))
-                .toList();
+        return names().filter(name -> fold(name).startsWith(fold("lockstep." + key))).toList();
+    }
+
+    /**
+     * Returns the value that earlier releases used for a key, if a source that they ignored now
+     * overrides it.
+     *
+     * @param fallback what they used if no other source has the key
+     */
+    Optional<String> formerValue(String key, String fallback) {
+        String former = fallback;
+        boolean overridden = false;
+        for (PropertyLayer layer : layers) {
+            for (Map.Entry<String, String> entry : read(layer).entrySet()) {
+                if (spells(entry.getKey(), key)) {
+                    overridden = layer.formerlyIgnored();
+                    former = overridden ? former : entry.getValue();
+                }
+            }
+        }
+        return overridden ? Optional.of(environment.resolvePlaceholders(former)) : Optional.empty();
+    }
+
+    private Stream<String> names() {
+        return layers.stream().flatMap(layer -> read(layer).keySet().stream());
     }
 
     /** Adds every property source, so that it overrides what the loader already has. */
     ConfigLoader addTo(ConfigLoader loader) {
-        for (EnumerablePropertySource<?> source : sources) {
-            Map<String, String> values = read(source);
+        for (PropertyLayer properties : layers) {
+            PropertySource<?> source = properties.source();
+            Map<String, String> values = read(properties);
             if (source instanceof SystemEnvironmentPropertySource) {
                 values.replaceAll(
                         (key, text) -> convert(key, environment.resolvePlaceholders(text)));
@@ -109,27 +137,16 @@ final class EnvironmentSettings {
                         () -> convert(key, environment.resolveRequiredPlaceholders(text))));
     }
 
-    /** Returns a source's values for the loader, with indexed items joined into lists. */
-    private static Map<String, String> read(EnumerablePropertySource<?> source) {
-        Map<String, Map<Integer, String>> items = new TreeMap<>();
-        for (String name : source.getPropertyNames()) {
-            Matcher parts = KEY.matcher(name);
-            if (parts.matches() && STARTER_KEYS.stream().noneMatch(key -> spells(name, key))) {
-                String key = parts.group(1).replaceAll("\\.?\\[(.+?)]", ".$1"); // groups[a.b]
-                int index = parts.group(2) == null ? -1 : Integer.parseInt(parts.group(2));
-                items.computeIfAbsent(key, unused -> new TreeMap<>())
-                        .put(index, text(source.getProperty(name)));
-            }
-        }
-        Map<String, String> values = new TreeMap<>();
-        items.forEach((key, list) -> values.put(key, String.join(",", list.values())));
+    /** Returns the values that are meant for the loader. */
+    private Map<String, String> read(PropertyLayer layer) {
+        Map<String, String> values = new TreeMap<>(layer.values());
+        values.keySet().removeIf(this::isIgnored);
         return values;
     }
 
-    private static String text(@Nullable Object value) {
-        return value instanceof List<?> list
-                ? list.stream().map(String::valueOf).collect(Collectors.joining(","))
-                : Objects.toString(value, "");
+    private boolean isIgnored(String name) {
+        return STARTER_KEYS.stream().anyMatch(key -> spells(name, key))
+                || (temporary && DEPLOYMENT_KEY.matcher(fold(name)).matches());
     }
 
     /** The loader rejects 64MB as ambiguous, but Spring defines it as 64 MiB. */

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationEventPublisher;
@@ -22,18 +23,21 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.util.FileSystemUtils;
 
 /** The beans of a cluster member. They are never lazy, because the peers need this host's vote. */
 @Configuration(proxyBeanMethods = false)
 @Conditional(Mode.Member.class)
 @Lazy(false)
-final class MemberConfiguration {
+final class MemberConfiguration implements DisposableBean {
     private final HostConfig config;
     private final boolean join;
+    private final boolean temporary;
 
     MemberConfiguration(ConfigurableEnvironment environment) {
         EnvironmentSettings settings = new EnvironmentSettings(environment);
         config = SingleNode.loadOrDefault(settings);
+        temporary = settings.isTemporary();
         join = joins(environment);
         if (join && !settings.has("peers")) {
             throw new IllegalArgumentException(
@@ -42,15 +46,25 @@ final class MemberConfiguration {
     }
 
     static boolean joins(Environment environment) {
-        return Binder.get(environment).bind("lockstep.join", Boolean.class).orElse(false);
+        return !EnvironmentSettings.isTemporary(environment)
+                && Binder.get(environment).bind("lockstep.join", Boolean.class).orElse(false);
+    }
+
+    /** Spring destroys this bean after those that it created, also when startup has failed. */
+    @Override
+    public void destroy() throws IOException {
+        if (temporary) {
+            FileSystemUtils.deleteRecursively(config.directory());
+        }
     }
 
     @Bean
     RaftHost lockstepHost(
-            Map<String, StateMachine> machines,
+            Map<String, StateMachine> beans,
             ObjectProvider<MeterRegistry> registries,
             List<RaftHostCustomizer> customizers)
             throws IOException {
+        Map<String, StateMachine> machines = StateMachineProxies.resolve(beans);
         RaftHost.Builder builder = config.hostBuilder().sharedMembership(true);
         Optional<MicrometerMetrics> metrics =
                 Optional.ofNullable(registries.getIfUnique())
@@ -70,6 +84,12 @@ final class MemberConfiguration {
                 throw e;
             }
         }
+    }
+
+    @Bean
+    @Nullable CertificateGauge lockstepCertificateGauge(
+            RaftHost host, ObjectProvider<MeterRegistry> registries) {
+        return CertificateGauge.register(host, registries.getIfUnique());
     }
 
     @Bean

@@ -11,10 +11,12 @@ import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.Peers;
 import dev.lockstep.raft.spi.Transport;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,14 +32,25 @@ final class SingleNode {
     private static final Logger LOG = LoggerFactory.getLogger(SingleNode.class);
     private static final String ID = "single-node";
 
+    private static final String DEFAULT_DIRECTORY = "lockstep-data";
+
     private SingleNode() {}
 
     /** Loads a cluster member's configuration, or a single node's if there are no peers. */
     static HostConfig loadOrDefault(EnvironmentSettings settings) {
+        HostConfig config = load(settings);
+        settings.formerValue("storage.directory", DEFAULT_DIRECTORY)
+                .ifPresent(former -> rejectAbandonedData(former, config.directory()));
+        return config;
+    }
+
+    private static HostConfig load(EnvironmentSettings settings) {
         ConfigLoader loader = HostConfig.loader();
         if (!settings.has("peers")) {
             rejectMisspelledAddresses(settings);
-            loader.map(Map.of("cluster", "local", "storage.directory", "lockstep-data"));
+            Path directory =
+                    settings.isTemporary() ? temporaryDirectory() : Path.of(DEFAULT_DIRECTORY);
+            loader.map(Map.of("cluster", "local", "storage.directory", directory));
             // The loader requires an address. NoNetwork does not use it.
             return settings.addTo(loader)
                     .map(Map.of("node", ID, "peers", ID + "=127.0.0.1:1"))
@@ -51,6 +64,30 @@ final class SingleNode {
                             + " is reserved for a host without peers; choose another name");
         }
         return config;
+    }
+
+    private static Path temporaryDirectory() {
+        LOG.warn(
+                "lockstep.temporary is true: ignoring the cluster's settings and data. All that this instance stores is deleted at shutdown. Use this only in tests.");
+        return Path.of(System.getProperty("java.io.tmpdir"), "lockstep-" + UUID.randomUUID());
+    }
+
+    /** A host that started on an empty directory would forget its votes and its log. */
+    private static void rejectAbandonedData(String former, Path current) {
+        if (holdsData(new File(former)) && !holdsData(current.toFile())) {
+            throw new IllegalStateException(
+                    "lockstep.storage.directory is "
+                            + current.toAbsolutePath()
+                            + ", which has no data, but "
+                            + new File(former).getAbsolutePath()
+                            + " has. Earlier releases used that directory, because they ignored"
+                            + " this setting's property source. Nothing was changed. Move the data,"
+                            + " set the property to its directory, or delete it if it is not needed");
+        }
+    }
+
+    private static boolean holdsData(File directory) {
+        return new File(directory, "identity").exists();
     }
 
     /**

@@ -7,11 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.PeerAddress;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.SpringApplication;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.env.SystemEnvironmentPropertySourceEnvironmentPostProcessor;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
@@ -79,6 +86,74 @@ class EnvironmentSettingsTest {
                 .addFirst(new SystemEnvironmentPropertySource("variables", variables));
         assertThat(load().peers()).map(PeerAddress::port).containsExactly(9);
         assertThat(load().options().cacheBytes()).isEqualTo(2 << 20);
+    }
+
+    @Test
+    void variablesWithTheEnvironmentPrefixOverrideThoseWithout() {
+        Map<String, Object> variables =
+                Map.of(
+                        "MYSHOP_LOCKSTEP_STORAGE_DIRECTORY", "prefixed",
+                        "MY_SHOP_LOCKSTEP_PEERS_0", "n1=127.0.0.1:9",
+                        "OTHER_LOCKSTEP_NODE", "n2",
+                        "LOCKSTEP_STORAGE_DIRECTORY", "plain",
+                        "LOCKSTEP_CLUSTER", "plain");
+        environment
+                .getPropertySources()
+                .addFirst(new SystemEnvironmentPropertySource("systemEnvironment", variables));
+        SpringApplication application = new SpringApplication();
+        application.setEnvironmentPrefix("my-shop");
+        new SystemEnvironmentPropertySourceEnvironmentPostProcessor()
+                .postProcessEnvironment(environment, application);
+        HostConfig config = load();
+        assertThat(config.directory()).hasToString("prefixed");
+        assertThat(config.peers()).map(PeerAddress::port).containsExactly(9);
+        assertThat(config.cluster().value()).isEqualTo("plain");
+    }
+
+    private static PropertySource<?> unlisted(Map<String, Object> values) {
+        return new PropertySource<>("unlisted", values) {
+            @Override
+            public Object getProperty(String name) {
+                return values.get(name);
+            }
+        };
+    }
+
+    @Test
+    void sourceThatCannotListItsNamesKeepsItsPrecedence() {
+        environment
+                .getPropertySources()
+                .addFirst(
+                        unlisted(
+                                Map.of(
+                                        "lockstep.cluster",
+                                        "unlisted",
+                                        "lockstep.storage.directory",
+                                        "unlisted",
+                                        "lockstep.peers[0]",
+                                        "n1=127.0.0.1:8",
+                                        "lockstep.peers[1]",
+                                        "n2=127.0.0.1:9")));
+        override("profile", "lockstep.cluster", "profile");
+        ConfigurationPropertySources.attach(environment);
+        HostConfig config = load();
+        assertThat(config.cluster().value()).isEqualTo("profile");
+        assertThat(config.directory()).hasToString("unlisted");
+        assertThat(config.peers()).map(PeerAddress::port).containsExactly(8, 9);
+    }
+
+    @Test
+    void dataInTheFormerlyUsedDirectoryIsNotAbandoned(@TempDir Path root) throws IOException {
+        Path former = Files.createDirectory(root.resolve("former"));
+        Path current = root.resolve("current");
+        Files.createFile(former.resolve("identity"));
+        override("file", "lockstep.storage.directory", former.toString());
+        environment
+                .getPropertySources()
+                .addFirst(unlisted(Map.of("lockstep.storage.directory", current)));
+        assertThatThrownBy(this::load).hasMessageContainingAll(former.toString(), "Move the data");
+        Files.move(former, current);
+        assertThat(load().directory()).isEqualTo(current);
     }
 
     @Test
