@@ -31,7 +31,15 @@
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
             <artifactId>raft-metrics-micrometer</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-spring-boot-starter</artifactId>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>

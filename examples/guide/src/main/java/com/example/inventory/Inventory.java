@@ -1,65 +1,46 @@
 package com.example.inventory;
 
-import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.jackson.JsonCodecs;
+import dev.lockstep.raft.jackson.JsonStateMachine;
+import dev.lockstep.raft.node.Codecs;
 import dev.lockstep.raft.spi.Command;
-import dev.lockstep.raft.spi.SnapshotSource;
-import dev.lockstep.raft.spi.StateMachine;
-import java.io.DataInputStream;
-import java.io.IOException;
+import dev.lockstep.raft.spi.EventSink;
 import java.util.Map;
-import java.util.OptionalLong;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/** Stock levels by item. The command "apple 5" adds five apples, and "apple -2" removes two. */
-final class Inventory implements StateMachine {
-    private static final Pattern CHANGE = Pattern.compile("(\\w{1,64}) (-?\\d{1,9})");
+final class Inventory
+        extends JsonStateMachine<Inventory.State, Inventory.Change, Inventory.Count, Long> {
+    sealed interface Change {}
 
-    private final Map<String, Long> stock = new TreeMap<>();
+    record Add(String item, int amount) implements Change {}
 
-    @Override
-    public Payload apply(Command command) {
-        Matcher change = CHANGE.matcher(command.payload().asString());
-        if (!change.matches()) { // an exception here would stop every replica
-            return Payload.of("error: expected ITEM AMOUNT");
-        }
-        String item = change.group(1);
-        long count = stock.getOrDefault(item, 0L) + Long.parseLong(change.group(2));
-        if (count < 0) {
-            return Payload.of("error: out of stock");
-        }
-        stock.put(item, count);
-        return Payload.of(Long.toString(count));
+    record Clear(String item) implements Change {}
+
+    record Count(String item) {}
+
+    record State(Map<String, Long> stock) {}
+
+    static final Codecs<Change, Count, Long> CODECS =
+            JsonCodecs.of(Change.class, Count.class, Long.class);
+
+    Inventory() {
+        super(CODECS, State.class, new State(Map.of()));
     }
 
     @Override
-    public Payload query(Payload item) {
-        return Payload.of(Long.toString(stock.getOrDefault(item.asString(), 0L)));
-    }
-
-    @Override
-    public SnapshotSource snapshot() {
-        Map<String, Long> copy = new TreeMap<>(stock); // another thread writes it later
-        return out -> {
-            out.writeInt(copy.size());
-            for (Map.Entry<String, Long> entry : copy.entrySet()) {
-                out.writeUTF(entry.getKey());
-                out.writeLong(entry.getValue());
+    protected Long apply(Change change, Command entry, EventSink events) {
+        if (change instanceof Add add) {
+            long count = read(new Count(add.item())) + add.amount();
+            if (count >= 0) {
+                state().stock().put(add.item(), count);
             }
-        };
-    }
-
-    @Override
-    public void restore(DataInputStream in) throws IOException {
-        stock.clear();
-        for (int left = in.readInt(); left > 0; left--) {
-            stock.put(in.readUTF(), in.readLong());
+            return count; // negative means out of stock; an exception would stop every replica
         }
+        state().stock().remove(((Clear) change).item());
+        return 0L;
     }
 
     @Override
-    public OptionalLong stateHash() { // optional: lets replicas detect that they differ
-        return OptionalLong.of(stock.hashCode());
+    protected Long read(Count count) {
+        return state().stock().getOrDefault(count.item(), 0L);
     }
 }

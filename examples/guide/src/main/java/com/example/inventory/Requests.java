@@ -26,9 +26,9 @@ final class Requests {
         return inventory.propose("apple 5");
     }
 
-    static Payload readOwnWrite(RaftGroup writer, RaftGroup reader) {
-        Stamped written = writer.proposeStamped(Payload.of("apple 5")).join();
-        return reader.read(Payload.of("apple"), ReadLevel.sequential(written.index())).join();
+    static Payload readOwnWrite(RaftGroup writer, RaftGroup reader, Payload change, Payload query) {
+        Stamped written = writer.proposeStamped(change).join();
+        return reader.read(query, ReadLevel.sequential(written.index())).join();
     }
 
     static Payload proposeWithBackoff(RaftGroup group, Payload command)
@@ -46,10 +46,10 @@ final class Requests {
         }
     }
 
-    static void restock(RaftGroup group, List<String> items) {
+    static void proposeAll(RaftGroup group, List<Payload> commands) {
         try (RaftSession session = group.openSession().join()) {
-            for (String item : items) {
-                session.propose(Payload.of(item + " 10")).join();
+            for (Payload command : commands) {
+                session.propose(command).join();
             }
         }
     }

@@ -2,11 +2,11 @@ package com.example.inventory;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.example.inventory.Inventory.Add;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.lockstep.raft.config.HostConfig;
 import dev.lockstep.raft.model.NotDone;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executors;
 
-/** One node. The argument is its HTTP port. POST / runs a command, and GET /ITEM reads. */
+/** One node, which serves POST, DELETE and GET /ITEM. The argument is its HTTP port. */
 public final class Server {
     private Server() {}
 
@@ -42,17 +42,20 @@ public final class Server {
     }
 
     private static void handle(HttpExchange exchange, RaftGroup group) throws IOException {
+        var inventory = group.typed(Inventory.CODECS);
+        String item = exchange.getRequestURI().getPath().substring(1);
+        String body = new String(exchange.getRequestBody().readNBytes(64), UTF_8);
         try {
-            Payload result;
-            if (exchange.getRequestMethod().equals("POST")) {
-                byte[] command = exchange.getRequestBody().readNBytes(1024);
-                result = group.propose(Payload.copyOf(command)).join();
-            } else {
-                String item = exchange.getRequestURI().getPath().substring(1);
-                result = group.read(Payload.of(item)).join();
-            }
-            String text = result.asString();
-            respond(exchange, text.startsWith("error:") ? 400 : 200, text);
+            var result =
+                    switch (exchange.getRequestMethod()) {
+                        case "POST" -> inventory.propose(new Add(item, Integer.parseInt(body)));
+                        case "DELETE" -> inventory.propose(new Inventory.Clear(item));
+                        default -> inventory.read(new Inventory.Count(item));
+                    };
+            long count = result.join();
+            respond(exchange, count < 0 ? 400 : 200, count < 0 ? "out of stock" : "" + count);
+        } catch (NumberFormatException e) {
+            respond(exchange, 400, "expected a number");
         } catch (CompletionException e) {
             // 503: nothing happened, so retry. 504: the command may have been applied.
             int status = e.getCause() instanceof NotDone ? 503 : 504;

@@ -18,10 +18,10 @@ record InventoryClient(InetSocketAddress node, Duration timeout) implements Clie
 
     @Override
     public Response invoke(Request request) throws IOException {
-        String item = request.key().replace('-', '_');
+        String path = "/" + request.key();
         return request.isRead()
-                ? send("GET", "/" + item, "")
-                : send("POST", "/", item + " " + request.arguments().get(0));
+                ? send("GET", path, "")
+                : send("POST", path, request.arguments().get(0));
     }
 
     Response send(String method, String path, String body) throws IOException {

@@ -2,7 +2,8 @@ package com.example.inventory;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.lockstep.raft.model.Payload;
+import com.example.inventory.Inventory.Add;
+import com.example.inventory.Inventory.Count;
 import dev.lockstep.raft.testkit.RaftSimulation;
 import dev.lockstep.raft.testkit.SimulationOf;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
@@ -15,17 +16,19 @@ class InventoryFaultsTest {
     void majorityServesDuringPartition(RaftCluster cluster) {
         ReplicatedGroup<Inventory> inventory = cluster.open("inventory", Inventory::new);
         cluster.isolate(inventory.leader());
-        assertEquals("5", inventory.onLeader().propose(Payload.of("apple 5")).join().asString());
+        var client = inventory.onLeader().typed(Inventory.CODECS);
+        assertEquals(5, client.propose(new Add("apple", 5)).join());
         cluster.heal();
-        inventory.assertSameState(machine -> machine.query(Payload.of("apple")));
+        inventory.assertSameState(machine -> machine.read(new Count("apple")));
     }
 
     @Test
     void survivesRandomFaults() {
+        var commands = Inventory.CODECS.commands();
         SimulationOf simulation =
                 RaftSimulation.of(Inventory::new)
-                        .commands(random -> Payload.of("apple " + random.nextInt(-5, 6)))
-                        .questions(random -> Payload.of("apple"));
+                        .commands(random -> commands.encode(new Add("apple", random.nextInt(9))))
+                        .questions(random -> Inventory.CODECS.queries().encode(new Count("apple")));
         for (long seed = 1; seed <= Long.getLong("seeds", 1); seed++) {
             simulation.run(seed); // throws SimulationFailure if a check fails
         }

@@ -13,14 +13,15 @@ import java.util.List;
 class RequestsTest {
     @RaftClusterTest(simulated = true)
     void eachSampleAppliesItsCommandOnce(RaftCluster cluster) throws InterruptedException {
-        ReplicatedGroup<Inventory> inventory = cluster.open("inventory", Inventory::new);
+        ReplicatedGroup<TextInventory> inventory = cluster.open("inventory", TextInventory::new);
         RaftGroup first = inventory.on("n1");
         RaftGroup second = inventory.on("n2");
         Payload one = Payload.of("apple 1");
 
         assertEquals("5", cluster.join(Requests.addApples(first)));
-        assertEquals("10", Requests.readOwnWrite(first, second).asString());
-        Requests.restock(first, List.of("apple"));
+        Payload apple = Payload.of("apple");
+        assertEquals("6", Requests.readOwnWrite(first, second, one, apple).asString());
+        Requests.proposeAll(first, List.of(one, Payload.of("apple 13")));
         assertEquals("21", Requests.proposeWithBackoff(first, one).asString());
         try (RaftSession session = first.openSession().join()) {
             assertEquals("22", Requests.submit(first, session.id(), 1, one).asString());

@@ -1,0 +1,24 @@
+package com.example.inventory;
+
+import com.example.inventory.Inventory.Add;
+import com.example.inventory.Inventory.Clear;
+import com.example.inventory.Inventory.Count;
+import dev.lockstep.raft.testkit.upgrade.UpgradeCheck;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+class InventoryUpgradeTest {
+    @Test
+    void dataOfEarlierReleasesStillLoads() {
+        Path directory = Path.of("src/test/releases");
+        var check =
+                UpgradeCheck.of(Inventory::new, Inventory.CODECS)
+                        .commands(new Add("apple", 5), new Add("pear", 7), new Clear("pear"))
+                        .queries(new Count("apple"), new Count("pear"));
+        String release = System.getProperty("record");
+        if (release != null) {
+            check.record(directory, release);
+        }
+        check.verify(directory);
+    }
+}
