@@ -163,6 +163,15 @@ class NotificationsTest {
     }
 
     @Test
+    void subscriberWithCostlyPatternsIsDisconnected() throws IOException {
+        for (int i = 0; i < 10; i++) {
+            subscriber.call("PSUBSCRIBE", "*" + "?".repeat(1000) + i + "*");
+        }
+        assertThat(writer.call("SET", "k".repeat(1_000_000), "v")).isEqualTo(Reply.ok());
+        assertThatThrownBy(subscriber::receive).isInstanceOf(EOFException.class);
+    }
+
+    @Test
     void slowSubscriberIsDisconnected() throws IOException {
         for (int stars = 1; stars <= 32; stars++) {
             subscriber.call("PSUBSCRIBE", "*".repeat(stars) + "__keyevent*");

@@ -2,6 +2,8 @@ package dev.lockstep.examples.kv.notification;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spi.EventSink;
+import java.util.HashMap;
+import java.util.Map;
 
 /**
  * Publishes the events that {@code notify-keyspace-events} selects. The setting is replicated
@@ -15,6 +17,15 @@ public final class Notifier {
 
     private EventSink sink = EventSink.DISCARD;
 
+    /** By event name, so that the events of a mass expiry share their topics. */
+    private final Map<String, Topics> topics = new HashMap<>();
+
+    private record Topics(String keyspace, String keyevent) {
+        static Topics of(String event) {
+            return new Topics(Notification.KEYSPACE + event, Notification.KEYEVENT + event);
+        }
+    }
+
     /** Sets the sink of the command that is about to be applied. */
     public void publishTo(EventSink events) {
         sink = events;
@@ -27,11 +38,12 @@ public final class Notifier {
 
     public void publish(String event, Payload key) {
         if (classes.includes(event)) {
+            Topics topic = topics.computeIfAbsent(event, Topics::of);
             if (classes.has('K')) {
-                sink.publish(Notification.KEYSPACE + event, key);
+                sink.publish(topic.keyspace(), key);
             }
             if (classes.has('E')) {
-                sink.publish(Notification.KEYEVENT + event, key);
+                sink.publish(topic.keyevent(), key);
             }
         }
     }

@@ -115,6 +115,9 @@ final class DeadlineIndex {
     private int pageOf(Deadline deadline) {
         int low = 0;
         int high = pages.size() - 1;
+        if (high > 0 && pages.get(high).deadlines.get(0).compareTo(deadline) <= 0) {
+            return high; // new deadlines are usually the latest
+        }
         while (low < high) {
             int middle = (low + high + 1) >>> 1;
             if (pages.get(middle).deadlines.get(0).compareTo(deadline) <= 0) {
