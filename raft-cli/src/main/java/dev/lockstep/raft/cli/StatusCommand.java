@@ -212,10 +212,12 @@ final class StatusCommand implements Callable<Integer> {
         if (info == null) {
             return Stream.ofNullable(node.error()).toList();
         }
-        return Stream.concat(
-                        notes(info.problems(), node.error(), info.faults()).stream(),
-                        quotaNotes(info.memory()))
-                .toList();
+        List<String> notes = new ArrayList<>(notes(info.problems(), node.error(), info.faults()));
+        quotaNotes(info.memory()).forEach(notes::add);
+        for (String group : info.pendingGroups()) {
+            notes.add("group " + group + " is pending until the other nodes have opened it");
+        }
+        return notes;
     }
 
     /** Describes the quotas that are at least half used. */

@@ -86,6 +86,15 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void pendingGroupIsShownAndDoesNotBlockARollingRestart() throws IOException {
+        startThree("a");
+        RaftGroup added = hosts.get("n3").open("b", new Stateless());
+        SOON.until(added::isPending);
+        run("status --wait").prints("healthy", "n3: group b is pending");
+        run("status --wait --safe-to-stop n3").prints("n3 is safe to stop");
+    }
+
+    @Test
     void commandsCoverAllGroups() throws IOException {
         startThree("a", "b", "c");
         run("snapshot").fails(2, "3 groups", "--all-groups");

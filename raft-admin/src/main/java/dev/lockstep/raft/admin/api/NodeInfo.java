@@ -1,6 +1,7 @@
 package dev.lockstep.raft.admin.api;
 
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param snapshotTransfers up to 50 snapshots that it is receiving
  * @param elections up to 50 recent elections, newest first
  * @param memory the use of its memory budget; absent if it runs a release without one
+ * @param pendingGroups up to 50 new groups that wait for other nodes to open them
  */
 public record NodeInfo(
         String cluster,
@@ -43,7 +45,55 @@ public record NodeInfo(
         List<FaultInfo> faults,
         List<TransferInfo> snapshotTransfers,
         List<Election> elections,
-        @Nullable MemoryInfo memory) {
+        @Nullable MemoryInfo memory,
+        List<String> pendingGroups) {
+    /** Treats the list that an older node omits as empty. */
+    public NodeInfo {
+        pendingGroups = Objects.requireNonNullElse(pendingGroups, List.of());
+    }
+
+    /** Creates a report without pending groups. */
+    public NodeInfo(
+            String cluster,
+            String node,
+            long boot,
+            boolean live,
+            boolean ready,
+            List<String> problems,
+            boolean draining,
+            String disk,
+            int groups,
+            int leading,
+            int halted,
+            @Nullable GroupInfo onlyGroup,
+            List<String> connectedPeers,
+            Activity activity,
+            List<FaultInfo> faults,
+            List<TransferInfo> snapshotTransfers,
+            List<Election> elections,
+            @Nullable MemoryInfo memory) {
+        this(
+                cluster,
+                node,
+                boot,
+                live,
+                ready,
+                problems,
+                draining,
+                disk,
+                groups,
+                leading,
+                halted,
+                onlyGroup,
+                connectedPeers,
+                activity,
+                faults,
+                snapshotTransfers,
+                elections,
+                memory,
+                List.of());
+    }
+
     /** Creates a report without a memory budget. */
     public NodeInfo(
             String cluster,

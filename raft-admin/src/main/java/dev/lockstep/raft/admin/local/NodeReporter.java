@@ -68,7 +68,9 @@ public final class NodeReporter {
 
     /** Returns the report. A replica that is closing or does not respond in time is unhealthy. */
     public CompletableFuture<NodeReport> report() {
-        List<RaftGroup> groups = host.groups();
+        // A pending group has no quorum to lose, so it stays out of the verdicts.
+        List<RaftGroup> groups =
+                host.groups().stream().filter(group -> !group.isPending()).toList();
         Map<String, GroupReport> responses = new ConcurrentHashMap<>();
         return CompletableFuture.allOf(
                         groups.stream()
@@ -222,7 +224,8 @@ public final class NodeReporter {
                 faults(status, reports),
                 downloads,
                 recorder.elections(),
-                Descriptions.memory(status.memory()));
+                Descriptions.memory(status.memory()),
+                health.pending().stream().limit(MAX_LISTED).toList());
     }
 
     /** Lists each active code once, because thousands of groups may have the same fault. */

@@ -54,6 +54,7 @@ public final class BootstrapRole extends RoleState {
     private final TreeSet<NodeId> connected = new TreeSet<>();
 
     private final NewGroupEvidence evidence = new NewGroupEvidence();
+    private boolean servesOtherGroup;
 
     /** Whether the queries have been outstanding for more than an election timeout. */
     private boolean isLate;
@@ -93,10 +94,18 @@ public final class BootstrapRole extends RoleState {
         if (state.bootstrap.follow(voters, state.env.self().node())) {
             begin();
         }
-        if (voters.isEmpty() || !state.bootstrap.mayBootstrap() || state.bootstrap.held() != null) {
+        servesOtherGroup |= !voters.isEmpty();
+        gatherEvidence();
+    }
+
+    private void gatherEvidence() {
+        if (!servesOtherGroup
+                || !state.bootstrap.mayBootstrap()
+                || state.bootstrap.held() != null) {
             return;
         }
         TreeSet<NodeId> hosts = new TreeSet<>(state.bootstrap.initialNodes());
+        hosts.addAll(connected); // a former member may still store the group
         if (!state.bootstrap.followsCluster()) {
             hosts.addAll(state.bootstrap.others()); // the group may be on any host
         }
@@ -159,9 +168,7 @@ public final class BootstrapRole extends RoleState {
         if (isCoordinator()) {
             silent.forEach(this::sendState);
         }
-        if (state.bootstrap.held() == null) {
-            evidence.missing().forEach(this::query);
-        }
+        gatherEvidence();
         if (isLate) {
             state.notifier.waits(waitingWarning());
         }

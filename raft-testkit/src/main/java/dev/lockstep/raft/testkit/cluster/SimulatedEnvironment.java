@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +84,17 @@ final class SimulatedEnvironment implements Environment {
     public RaftHost start(
             NodeId node, List<NodeId> listed, RaftOptions options, RaftListener listener)
             throws IOException {
+        return start(node, listed, options, listener, false);
+    }
+
+    /** Starts a host with the given {@link RaftHost.Builder#sharedMembership} setting. */
+    RaftHost start(
+            NodeId node,
+            List<NodeId> listed,
+            RaftOptions options,
+            RaftListener listener,
+            boolean sharedMembership)
+            throws IOException {
         thread.enter();
         try {
             time.recent().note(() -> node + " is started");
@@ -121,6 +133,7 @@ final class SimulatedEnvironment implements Environment {
                             .coreThreads(2)
                             .applyThreads(1)
                             .options(options)
+                            .sharedMembership(sharedMembership)
                             .listener(CompositeListener.of(safety.listener(node), listener))
                             .start();
             machine.host = host;
@@ -167,6 +180,12 @@ final class SimulatedEnvironment implements Environment {
         } finally {
             thread.leave();
         }
+    }
+
+    /** Erases the disk of a stopped node. */
+    void wipe(NodeId node) {
+        machine(node).disk.wipe();
+        safety.wiped(node);
     }
 
     @Override
@@ -216,11 +235,19 @@ final class SimulatedEnvironment implements Environment {
     @Override
     public RaftGroup open(
             RaftHost host, String group, List<NodeId> founders, StateMachine machine) {
+        return open(host, group, machine, watched -> host.open(group, founders, watched));
+    }
+
+    /** Opens a group in any way, with the safety checks on its state machine. */
+    RaftGroup open(
+            RaftHost host,
+            String group,
+            StateMachine machine,
+            Function<StateMachine, RaftGroup> opener) {
         NodeId node = host.identity().node();
         thread.enter();
         try {
-            StateMachine watched = safety.watch(GroupId.of(group), node, machine);
-            return host.open(group, founders, watched);
+            return opener.apply(safety.watch(GroupId.of(group), node, machine));
         } finally {
             thread.leave();
         }
