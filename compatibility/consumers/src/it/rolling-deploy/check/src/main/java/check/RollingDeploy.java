@@ -1,0 +1,118 @@
+package check;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * Rolls three instances from the first release to the second as an orchestrator would: it drains
+ * one, stops it, starts the new jar, and goes on when that is ready. No request may fail.
+ */
+public final class RollingDeploy {
+    private static final int WRITES_PER_STEP = 30;
+
+    private final List<Instance> instances;
+    private final LoadBalancer balancer = new LoadBalancer();
+    private final Load load = new Load(balancer);
+
+    private RollingDeploy(List<Instance> instances) {
+        this.instances = instances;
+    }
+
+    public static void main(String[] args) throws Exception {
+        String peers = freePeers();
+        List<Instance> instances = new ArrayList<>();
+        for (String node : List.of("n1", "n2", "n3")) {
+            instances.add(new Instance(node, peers));
+        }
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> instances.forEach(Instance::kill)));
+        try {
+            new RollingDeploy(instances).run();
+        } catch (Exception | AssertionError e) {
+            instances.forEach(Instance::printLog);
+            e.printStackTrace();
+            System.exit(1);
+        }
+    }
+
+    private void run() throws Exception {
+        for (Instance instance : instances) {
+            instance.start("release-1");
+        }
+        for (Instance instance : instances) {
+            admitWhenReady(instance);
+        }
+        load.addClient("/stock/apple", "add", 1);
+        load.addClient("/stock/pear", "add", 1);
+        load.addClient("/stock/plum", "add", 1);
+        load.awaitWrites(WRITES_PER_STEP);
+
+        upgrade(instances.get(0));
+        expectPending(instances.get(0));
+        upgrade(instances.get(1));
+        expectPending(instances.get(1));
+        upgrade(instances.get(2));
+
+        for (Instance instance : instances) {
+            Await.until(
+                    instance + " reports the upgrade",
+                    () -> instance.call("GET", "/upgraded").equals("true"));
+        }
+        load.addClient("/stock/fig", "take", -1);
+        load.addClient("/orders/fig", "add", 1);
+        load.awaitWrites(WRITES_PER_STEP);
+        load.stopAndVerify(instances);
+        for (Instance instance : instances) {
+            Await.until(instance + " is still ready", instance::isReady);
+        }
+    }
+
+    private void upgrade(Instance instance) throws Exception {
+        balancer.drain(instance);
+        instance.stop();
+        instance.start("release-2");
+        admitWhenReady(instance);
+        load.awaitWrites(WRITES_PER_STEP);
+    }
+
+    private void admitWhenReady(Instance instance) throws Exception {
+        Await.until(instance + " is ready", instance::isReady);
+        System.out.println(instance + " is ready");
+        balancer.add(instance);
+    }
+
+    /** Checks an upgraded instance while another still runs the first release. */
+    private static void expectPending(Instance instance) throws Exception {
+        String health = instance.call("GET", "/actuator/health/lockstep");
+        if (!health.contains("\"pending\":[\"orders\"]")) {
+            throw new AssertionError(instance + " does not show orders as pending: " + health);
+        }
+        if (!instance.call("GET", "/upgraded").equals("false")) {
+            throw new AssertionError(instance + " allows the new command too early");
+        }
+    }
+
+    /** Chooses ports below the ephemeral range, which no connection takes during a restart. */
+    private static String freePeers() {
+        int[] ports =
+                ThreadLocalRandom.current()
+                        .ints(10_000, 20_000)
+                        .distinct()
+                        .filter(RollingDeploy::isFree)
+                        .limit(3)
+                        .toArray();
+        return "n1=127.0.0.1:%d,n2=127.0.0.1:%d,n3=127.0.0.1:%d"
+                .formatted(ports[0], ports[1], ports[2]);
+    }
+
+    private static boolean isFree(int port) {
+        try (var probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return probe.isBound();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}
