@@ -18,6 +18,7 @@
     <properties>
         <grpc.version>1.85.1</grpc.version>
         <older-protobuf.version>4.28.2</older-protobuf.version>
+        <protobuf-util.version>3.25.9</protobuf-util.version>
         <oldest-slf4j.version>1.7.36</oldest-slf4j.version>
         <exec-plugin.version>3.5.1</exec-plugin.version>
         <invoker-plugin.version>3.10.1</invoker-plugin.version>
@@ -59,6 +60,14 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-config</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
         </dependency>
         <dependency>
             <groupId>dev.lockstep</groupId>
@@ -155,6 +164,10 @@
                     <goals>
                         <goal>process-classes</goal>
                     </goals>
+                    <properties>
+                        <!-- For Gradle: the address of Central, or of the mirror in the user's settings. -->
+                        <consumer.repository>${project.remoteArtifactRepositories[0].url}</consumer.repository>
+                    </properties>
                     <mavenOpts>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC</mavenOpts>
                     <parallelThreads>2</parallelThreads>
                     <streamLogsOnFailures>true</streamLogsOnFailures>

@@ -45,6 +45,10 @@
             <artifactId>raft-spring-boot-starter</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.springframework.integration</groupId>
             <artifactId>spring-integration-core</artifactId>
         </dependency>

@@ -12,7 +12,7 @@
     </parent>
 
     <artifactId>spring-boot-4</artifactId>
-    <description>An application in which Spring Boot chooses the Netty, Micrometer and SLF4J versions.</description>
+    <description>An application in which Spring Boot chooses the Jackson, Netty, Micrometer and SLF4J versions.</description>
 
     <properties>
         <consumer.excludes>**/PlainConsumer.java</consumer.excludes>
@@ -34,7 +34,7 @@
     <dependencies>
         <dependency>
             <groupId>org.springframework.boot</groupId>
-            <artifactId>spring-boot-starter</artifactId>
+            <artifactId>spring-boot-starter-jackson</artifactId>
         </dependency>
         <dependency>
             <groupId>org.springframework.boot</groupId>
@@ -43,6 +43,10 @@
         <dependency>
             <groupId>dev.lockstep</groupId>
             <artifactId>raft-spring-boot-starter</artifactId>
+        </dependency>
+        <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-jackson</artifactId>
         </dependency>
         <dependency>
             <groupId>org.springframework.integration</groupId>

@@ -1,7 +1,10 @@
 package dev.lockstep.consumers;
 
 import dev.lockstep.raft.node.RaftHost;
+import java.io.File;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.regex.Pattern;
 
 /** Checks that a consumer project runs in the environment that it is named for. */
 final class Environment {
@@ -20,6 +23,22 @@ final class Environment {
             case "spring-boot-4" -> {
                 loadedFrom("org.springframework.boot.Banner", "spring-boot-4.");
                 loadedFrom("io.netty.channel.Channel", "netty-transport-4.2.");
+                loadedFrom("tools.jackson.databind.ObjectMapper", "jackson-databind-3.");
+            }
+            case "gradle-bom" -> oneLine("netty-", "4.1");
+            case "gradle-boot-3" -> {
+                verify("spring-boot-3");
+                oneLine("netty-", "4.1");
+                oneLine("micrometer-", "1.15");
+            }
+            case "gradle-boot-4" -> {
+                verify("spring-boot-4");
+                oneLine("netty-", "4.2");
+                oneLine("micrometer-", "1.17");
+            }
+            case "old-gson" -> {
+                loadedFrom("com.google.gson.Gson", "gson-2.8.9");
+                oneLine("netty-", "4.2"); // Maven without a BOM gets the newer line
             }
             case "grpc" -> {
                 loadedFrom("io.grpc.protobuf.ProtoUtils", "grpc-protobuf-");
@@ -53,6 +72,18 @@ final class Environment {
                         .getPath();
         assert jar.startsWith(jarPrefix, jar.lastIndexOf('/') + 1)
                 : "expected " + jarPrefix + "*, found " + jar;
+    }
+
+    /** Checks that the class path has jars with this prefix, and that all are of one line. */
+    private static void oneLine(String jarPrefix, String line) {
+        List<String> jars =
+                Pattern.compile(File.pathSeparator)
+                        .splitAsStream(System.getProperty("java.class.path"))
+                        .map(path -> new File(path).getName())
+                        .filter(jar -> jar.startsWith(jarPrefix))
+                        .toList();
+        assert !jars.isEmpty() && jars.stream().allMatch(jar -> jar.contains("-" + line + "."))
+                : "expected only " + line + ", found " + jars;
     }
 
     private static boolean canAllocateDirect(int bytes) {

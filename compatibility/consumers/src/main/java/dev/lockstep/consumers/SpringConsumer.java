@@ -19,6 +19,11 @@ final class SpringConsumer {
         return new ByteSum();
     }
 
+    @Bean
+    SpringInventory inventory() {
+        return new SpringInventory();
+    }
+
     public static void main(String[] args) throws Exception {
         Environment.verify(args[0]);
         try (var context =

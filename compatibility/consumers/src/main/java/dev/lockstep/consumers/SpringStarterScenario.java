@@ -7,6 +7,10 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.spring.LeadershipTakenEvent;
 import dev.lockstep.raft.spring.RaftGroups;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CountDownLatch;
@@ -21,7 +25,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 
 /** Uses the starter's beans, with the Spring versions that the application has chosen. */
 final class SpringStarterScenario {
-    private final CountDownLatch elected = new CountDownLatch(2);
+    private final CountDownLatch elected = new CountDownLatch(3);
     private final RaftGroups groups;
     private final Coordination coordination;
     private final LockRegistry registry;
@@ -48,6 +52,8 @@ final class SpringStarterScenario {
         assert leads : "a group published no leadership event";
         long sum = groups.get("sum").propose(Payload.of(7L)).join().asLong();
         assert sum == 7 : sum;
+
+        useJsonStateMachine(context.getBean(SpringInventory.class));
 
         String address = context.getBean(ClientServer.class).address();
         try (RaftClient client = RaftClient.builder().cluster("local").seeds(address).build()) {
@@ -80,5 +86,18 @@ final class SpringStarterScenario {
                         .get("lockstep.log.write")
                         .tag("node", "single-node");
         assert writes.timer().count() > 0 : "the starter's host recorded no sync";
+    }
+
+    private void useJsonStateMachine(SpringInventory machine) throws Exception {
+        var inventory = groups.get("inventory").typed(SpringInventory.CODECS);
+        inventory.propose(new SpringInventory.Add("apple", 5)).join();
+        long apples = inventory.read("apple").join();
+        assert apples == 5 : apples;
+
+        var snapshot = new ByteArrayOutputStream();
+        machine.snapshot().writeTo(new DataOutputStream(snapshot)); // the group is idle
+        var restored = new SpringInventory();
+        restored.restore(new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
+        assert restored.read("apple") == 5 : "the snapshot lost the stock";
     }
 }

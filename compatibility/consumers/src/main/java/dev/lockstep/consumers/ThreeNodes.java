@@ -103,7 +103,7 @@ final class ThreeNodes implements AutoCloseable {
         return future.get(30, TimeUnit.SECONDS);
     }
 
-    private static String[] freePeers() throws IOException {
+    static String[] freePeers() throws IOException {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         try (var first = new ServerSocket(0, 1, loopback);
                 var second = new ServerSocket(0, 1, loopback);
