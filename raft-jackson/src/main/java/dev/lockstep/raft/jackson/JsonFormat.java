@@ -103,10 +103,18 @@ final class JsonFormat<T> implements Codec<T> {
 
     @SuppressWarnings("unchecked") // the shape is that of T
     T copy(T value) {
-        return (T) shape.copyValue(value);
+        try {
+            return (T) shape.copyValue(value);
+        } catch (StackOverflowError e) {
+            throw new IllegalArgumentException(
+                    "cannot copy " + type.getName() + ": it contains itself or nests too deeply");
+        }
     }
 
     private IOException failure(String action, String path, Exception cause) {
+        if (path.length() > 200) {
+            path = path.substring(0, 200) + "...";
+        }
         return new IOException(
                 "cannot "
                         + action

@@ -3,6 +3,8 @@ package dev.lockstep.raft.jackson;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.stream.Stream;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Deque;
@@ -129,10 +131,20 @@ final class Shapes {
         if (key.equals(byte[].class)) {
             throw refused(key, place, "Arrays are compared by identity, so they cannot be keys");
         }
+        if (order == Order.CANONICAL && key instanceof Class<?> type && overridesEquals(type)) {
+            throw refused(key, place, "Keys are compared by all components, so a key must not override equals");
+        }
         if (order == Order.NATURAL
                 && !(key instanceof Class<?> type && Comparable.class.isAssignableFrom(type))) {
             throw refused(key, place, "The keys of a sorted set or map must implement Comparable");
         }
+    }
+
+    /** The compiler generates a record's equals as final. */
+    private static boolean overridesEquals(Class<?> type) {
+        return type.isRecord() && Stream.of(type.getDeclaredMethods())
+                .anyMatch(method -> method.getName().equals("equals") && method.getParameterCount() == 1
+                        && method.getParameterTypes()[0] == Object.class && !Modifier.isFinal(method.getModifiers()));
     }
 
     static void refuseClassNames(AnnotatedElement element, String place) {
