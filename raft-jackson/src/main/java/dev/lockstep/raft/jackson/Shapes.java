@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
-import java.util.stream.Stream;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Deque;
@@ -23,6 +22,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** Builds the shapes of a type and all that it contains, and refuses types that are not closed. */
 final class Shapes {
@@ -132,7 +132,10 @@ final class Shapes {
             throw refused(key, place, "Arrays are compared by identity, so they cannot be keys");
         }
         if (order == Order.CANONICAL && key instanceof Class<?> type && overridesEquals(type)) {
-            throw refused(key, place, "Keys are compared by all components, so a key must not override equals");
+            throw refused(
+                    key,
+                    place,
+                    "Keys are compared by all components, so a key must not override equals");
         }
         if (order == Order.NATURAL
                 && !(key instanceof Class<?> type && Comparable.class.isAssignableFrom(type))) {
@@ -142,9 +145,14 @@ final class Shapes {
 
     /** The compiler generates a record's equals as final. */
     private static boolean overridesEquals(Class<?> type) {
-        return type.isRecord() && Stream.of(type.getDeclaredMethods())
-                .anyMatch(method -> method.getName().equals("equals") && method.getParameterCount() == 1
-                        && method.getParameterTypes()[0] == Object.class && !Modifier.isFinal(method.getModifiers()));
+        return type.isRecord()
+                && Stream.of(type.getDeclaredMethods())
+                        .anyMatch(
+                                method ->
+                                        method.getName().equals("equals")
+                                                && method.getParameterCount() == 1
+                                                && method.getParameterTypes()[0] == Object.class
+                                                && !Modifier.isFinal(method.getModifiers()));
     }
 
     static void refuseClassNames(AnnotatedElement element, String place) {

@@ -65,7 +65,9 @@ class JsonCodecsTest {
 
     @Test
     void nestedSealedInterfacesNeedNoAnnotations() {
-        assertStoredAs(Change.class, new Batch(List.of(new Add("a", 5), Reset.HARD, new Batch(List.of()))),
+        assertStoredAs(
+                Change.class,
+                new Batch(List.of(new Add("a", 5), Reset.HARD, new Batch(List.of()))),
                 """
                 {"Batch":{"changes":[{"Add":{"amount":5,"item":"a"}},{"Reset":"HARD"},{"Batch":{}}]}}\
                 """);
@@ -73,26 +75,48 @@ class JsonCodecsTest {
 
     record Numbers(List<Double> d, float f, long l, BigDecimal m, BigInteger n, boolean z) {}
 
-    record Times(Instant a, Duration b, LocalDate c, LocalTime d, LocalDateTime e, OffsetDateTime f) {}
+    record Times(
+            Instant a, Duration b, LocalDate c, LocalTime d, LocalDateTime e, OffsetDateTime f) {}
 
     /** Logs hold these bytes. They must not change with the version of Jackson or of the JDK. */
     @Test
     void storedBytesArePinned() {
-        assertStoredAs(Numbers.class,
-                new Numbers(List.of(2e23, 0.1, -0.0, Double.NaN, Double.NEGATIVE_INFINITY, Double.MIN_VALUE),
-                        1.1f, Long.MIN_VALUE, new BigDecimal("1.50"), BigInteger.TEN.pow(20), true),
+        assertStoredAs(
+                Numbers.class,
+                new Numbers(
+                        List.of(
+                                Double.parseDouble("2e23"), // Java 17 prints more digits
+                                0.1,
+                                -0.0,
+                                Double.NaN,
+                                Double.NEGATIVE_INFINITY,
+                                Double.MIN_VALUE),
+                        1.1f,
+                        Long.MIN_VALUE,
+                        new BigDecimal("1.50"),
+                        BigInteger.TEN.pow(20),
+                        true),
                 """
                 {"Numbers":{"d":[2.0E23,0.1,-0.0,"NaN","-Infinity",4.9E-324],"f":1.1,\
                 "l":-9223372036854775808,"m":1.50,"n":100000000000000000000,"z":true}}\
                 """);
-        assertStoredAs(Times.class,
-                new Times(Instant.ofEpochSecond(1, 5), Duration.ofMillis(90_500), LocalDate.EPOCH, LocalTime.NOON,
-                        LocalDate.EPOCH.atStartOfDay(), OffsetDateTime.parse("1970-01-01T00:00+05:30")),
+        assertStoredAs(
+                Times.class,
+                new Times(
+                        Instant.ofEpochSecond(1, 5),
+                        Duration.ofMillis(90_500),
+                        LocalDate.EPOCH,
+                        LocalTime.NOON,
+                        LocalDate.EPOCH.atStartOfDay(),
+                        OffsetDateTime.parse("1970-01-01T00:00+05:30")),
                 """
                 {"Times":{"a":"1970-01-01T00:00:01.000000005Z","b":"PT1M30.5S","c":"1970-01-01",\
                 "d":"12:00","e":"1970-01-01T00:00","f":"1970-01-01T00:00+05:30"}}\
                 """);
-        assertStoredAs(String.class, "é/\"\n\0😀" + (char) 0xD800, "\"é/\\\"\\n\\u0000\\uD83D\\uDE00\\uD800\"");
+        assertStoredAs(
+                String.class,
+                "é/\"\n\0😀" + (char) 0xD800,
+                "\"é/\\\"\\n\\u0000\\uD83D\\uDE00\\uD800\"");
         assertStoredAs(UUID.class, new UUID(0, 1), "\"00000000-0000-0000-0000-000000000001\"");
         assertStoredAs(byte[].class, new byte[] {-1, 0}, "\"/wA=\"");
         assertStoredAs(Character.class, 'x', "\"x\"");
@@ -102,14 +126,22 @@ class JsonCodecsTest {
 
     @Test
     void equalSetsAndMapsHaveEqualBytes() {
-        List<Change> keys = new ArrayList<>(List.of(Reset.HARD, new Price(new BigDecimal("1.00")),
-                new Price(new BigDecimal("1.0")), Reset.SOFT, new Add("a", 1)));
+        List<Change> keys =
+                new ArrayList<>(
+                        List.of(
+                                Reset.HARD,
+                                new Price(new BigDecimal("1.00")),
+                                new Price(new BigDecimal("1.0")),
+                                Reset.SOFT,
+                                new Add("a", 1)));
         List<Long> numbers = new ArrayList<>(List.of(10L, 9L));
         List<Set<String>> sets = new ArrayList<>(List.of(Set.of("b"), Set.of("c", "a")));
         for (int round = 0; round < 2; round++) {
             Map<Change, Set<Long>> map = new LinkedHashMap<>();
             keys.forEach(key -> map.put(key, new LinkedHashSet<>(numbers)));
-            assertStoredAs(Keyed.class, new Keyed(map, new LinkedHashSet<>(sets)),
+            assertStoredAs(
+                    Keyed.class,
+                    new Keyed(map, new LinkedHashSet<>(sets)),
                     """
                     {"Keyed":{"map":[[{"Add":{"amount":1,"item":"a"}},[9,10]],\
                     [{"Price":{"value":1.0}},[9,10]],[{"Price":{"value":1.00}},[9,10]],\
@@ -120,20 +152,43 @@ class JsonCodecsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "null", "{}", "[]", "{'Add':null}", "{'Add':{}}", "{'Add':{'item':null}}",
-        "{'Add':{'item':1}}", "{'Add':{'item':'a'", "{'Add':{'item':'a','item':'b'}}",
-        "{'Add':{'item':'a','amount':-1}}", "{'Add':{'item':'a','amount':1.5}}", "{'Add':{'item':'a','amount':'1'}}",
-        "{'Add':{'item':'a','amount':4294967297}}", "{'Add':{'item':'a'},'Reset':'SOFT'}", "{'Reset':'SOFT'}{}",
-        "{'Reset':0}", "{'Batch':{'changes':[null]}}", "{'Price':{'value':1e999999999}}", "{'java.lang.Thread':{}}"})
+    @ValueSource(
+            strings = {
+                "",
+                "null",
+                "{}",
+                "[]",
+                "{'Add':null}",
+                "{'Add':{}}",
+                "{'Add':{'item':null}}",
+                "{'Add':{'item':1}}",
+                "{'Add':{'item':'a'",
+                "{'Add':{'item':'a','item':'b'}}",
+                "{'Add':{'item':'a','amount':-1}}",
+                "{'Add':{'item':'a','amount':1.5}}",
+                "{'Add':{'item':'a','amount':'1'}}",
+                "{'Add':{'item':'a','amount':4294967297}}",
+                "{'Add':{'item':'a'},'Reset':'SOFT'}",
+                "{'Reset':'SOFT'}{}",
+                "{'Reset':0}",
+                "{'Batch':{'changes':[null]}}",
+                "{'Price':{'value':1e999999999}}",
+                "{'java.lang.Thread':{}}"
+            })
     void invalidCommandIsRefused(String json) {
         assertThatThrownBy(() -> CHANGES.decode(Payload.of(json.replace('\'', '"'))))
-                .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("cannot decode");
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("cannot decode");
     }
 
     @Test
     void deepNestingIsRefused() {
-        assertThatThrownBy(() -> CHANGES.decode(Payload.of("{\"Batch\":{\"changes\":[".repeat(40_000))))
-                .isInstanceOf(IllegalArgumentException.class).hasMessageContaining("nesting depth");
+        assertThatThrownBy(
+                        () ->
+                                CHANGES.decode(
+                                        Payload.of("{\"Batch\":{\"changes\":[".repeat(40_000))))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("nesting depth");
     }
 
     @Test
@@ -185,12 +240,29 @@ class JsonCodecsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(classes = {Object.class, Serializable.class, List.class, ZonedDateTime.class, HoldsObject.class,
-        HoldsClass.class, HoldsWildcard.class, HoldsVariable.class, HoldsHashMap.class, HoldsUnsortable.class,
-        HoldsArrayKeys.class, HoldsCustomKeys.class, HoldsClassName.class, ByClassName.class, Reopened.class})
+    @ValueSource(
+            classes = {
+                Object.class,
+                Serializable.class,
+                List.class,
+                ZonedDateTime.class,
+                HoldsObject.class,
+                HoldsClass.class,
+                HoldsWildcard.class,
+                HoldsVariable.class,
+                HoldsHashMap.class,
+                HoldsUnsortable.class,
+                HoldsArrayKeys.class,
+                HoldsCustomKeys.class,
+                HoldsClassName.class,
+                ByClassName.class,
+                Reopened.class
+            })
     void unsupportedTypeIsRefusedAtStart(Class<?> type) {
-        assertThatThrownBy(() -> JsonCodecs.of(type)).isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("cannot store").hasMessageContaining(type.getName());
+        assertThatThrownBy(() -> JsonCodecs.of(type))
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("cannot store")
+                .hasMessageContaining(type.getName());
     }
 
     sealed interface SameTypeName {

@@ -3,12 +3,12 @@ package dev.lockstep.raft.jackson;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.node.Codecs;
-import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.EventSink;
+import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.testkit.RaftSimulation;
 import dev.lockstep.raft.testkit.cluster.RaftCluster;
 import java.io.ByteArrayInputStream;
@@ -42,7 +42,8 @@ class JsonStateMachineTest {
 
     /** Its results depend on the order of both a plain map and the linked sets inside it. */
     static final class Lobby extends JsonStateMachine<Rooms, Join, String, String> {
-        static final Codecs<Join, String, String> CODECS = JsonCodecs.of(Join.class, String.class, String.class);
+        static final Codecs<Join, String, String> CODECS =
+                JsonCodecs.of(Join.class, String.class, String.class);
 
         Lobby() {
             super(CODECS, Rooms.class, new Rooms(Map.of(), 0));
@@ -50,7 +51,9 @@ class JsonStateMachineTest {
 
         @Override
         protected String apply(Join join, Command entry, EventSink events) {
-            state().users().computeIfAbsent(join.room(), room -> new LinkedHashSet<>()).add(join.user());
+            state().users()
+                    .computeIfAbsent(join.room(), room -> new LinkedHashSet<>())
+                    .add(join.user());
             setState(new Rooms(state().users(), state().joins() + 1));
             return read("");
         }
@@ -84,13 +87,17 @@ class JsonStateMachineTest {
     }
 
     private static void restore(Holder<?> machine, String snapshot) throws IOException {
-        machine.restore(new DataInputStream(new ByteArrayInputStream(snapshot.getBytes(StandardCharsets.UTF_8))));
+        machine.restore(
+                new DataInputStream(
+                        new ByteArrayInputStream(snapshot.getBytes(StandardCharsets.UTF_8))));
     }
 
     @Test
     void survivesRandomFaults() {
         RaftSimulation.of(Lobby::new)
-                .commands(Lobby.CODECS, random -> new Join("r" + random.nextInt(0, 3), "u" + random.nextInt(0, 9)))
+                .commands(
+                        Lobby.CODECS,
+                        random -> new Join("r" + random.nextInt(0, 3), "u" + random.nextInt(0, 9)))
                 .questions(Lobby.CODECS, random -> "")
                 .compareStates(Lobby.class, lobby -> lobby.read(""))
                 .compareSnapshots()
@@ -102,7 +109,9 @@ class JsonStateMachineTest {
         try (RaftCluster cluster = RaftCluster.simulated(3, 1)) {
             var group = cluster.open("lobby", Lobby::new).onLeader();
             Payload newer = Payload.of("{\"Join\":{\"room\":\"r\",\"user\":\"u\",\"vip\":true}}");
-            assertThatThrownBy(() -> group.propose(newer).join()).cause().isInstanceOf(NotDone.class)
+            assertThatThrownBy(() -> group.propose(newer).join())
+                    .cause()
+                    .isInstanceOf(NotDone.class)
                     .hasMessageContaining("has no component \"vip\"");
             assertThat(group.typed(Lobby.CODECS).propose(new Join("r", "v")).join())
                     .isEqualTo("Rooms[users={r=[v]}, joins=1]");
@@ -119,8 +128,9 @@ class JsonStateMachineTest {
         users.put("empty", new LinkedHashSet<>());
         users.put(null, null);
         String snapshot = text(machine.snapshot());
-        assertThat(snapshot).isEqualTo(
-                """
+        assertThat(snapshot)
+                .isEqualTo(
+                        """
                 {"users":[[null,null],["empty",{"linked":[]}],["hash",["a","z"]],\
                 ["sorted",{"sorted":["a","z"]}],["view",{"linked":["z","a"]}]]}\
                 """);
@@ -142,8 +152,13 @@ class JsonStateMachineTest {
 
     @Test
     void snapshotDoesNotSeeLaterChanges() throws IOException {
-        Holder<Mutable> machine = new Holder<>(Mutable.class, new Mutable(Map.of("f", List.of(new byte[1])),
-                Optional.of(new Rooms(Map.of("r", Set.of("u", "v", "w")), 0)), new ArrayDeque<>(List.of(1L))));
+        Holder<Mutable> machine =
+                new Holder<>(
+                        Mutable.class,
+                        new Mutable(
+                                Map.of("f", List.of(new byte[1])),
+                                Optional.of(new Rooms(Map.of("r", Set.of("u", "v", "w")), 0)),
+                                new ArrayDeque<>(List.of(1L))));
         String before = text(machine.snapshot());
         SnapshotSource snapshot = machine.snapshot();
         machine.state().files().get("f").get(0)[0] = 1;
@@ -156,11 +171,23 @@ class JsonStateMachineTest {
 
     @Test
     void collectionThatCannotBeRestoredIsRefused() {
-        assertThatThrownBy(() -> new Holder<>(Rooms.class, new Rooms(new TreeMap<>(Comparator.reverseOrder()), 0)))
+        assertThatThrownBy(
+                        () ->
+                                new Holder<>(
+                                        Rooms.class,
+                                        new Rooms(new TreeMap<>(Comparator.reverseOrder()), 0)))
                 .hasMessageContaining("comparator");
-        assertThatThrownBy(() -> new Holder<>(Rooms.class, new Rooms(new LinkedHashMap<>(4, 1, true), 0)))
+        assertThatThrownBy(
+                        () ->
+                                new Holder<>(
+                                        Rooms.class, new Rooms(new LinkedHashMap<>(4, 1, true), 0)))
                 .hasMessageContaining("access order");
-        assertThatThrownBy(() -> new Holder<>(Mutable.class, new Mutable(Map.of(), Optional.empty(), new PriorityQueue<>())))
+        assertThatThrownBy(
+                        () ->
+                                new Holder<>(
+                                        Mutable.class,
+                                        new Mutable(
+                                                Map.of(), Optional.empty(), new PriorityQueue<>())))
                 .hasMessageContaining("PriorityQueue");
     }
 
@@ -184,13 +211,17 @@ class JsonStateMachineTest {
     void cyclicStateFailsTheSnapshot() {
         Holder<Node> machine = new Holder<>(Node.class, new Node(List.of()));
         machine.state().children().add(machine.state());
-        assertThatThrownBy(machine::snapshot).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("contains itself");
+        assertThatThrownBy(machine::snapshot)
+                .isInstanceOf(IllegalArgumentException.class)
+                .hasMessageContaining("contains itself");
     }
 
     @Test
     void restoreFillsAddedComponentsAndRefusesUnknownOnes() throws IOException {
         Holder<Rooms> machine = new Holder<>(Rooms.class, new Rooms(Map.of("r", Set.of()), 7));
-        assertThatThrownBy(() -> restore(machine, "{\"bans\":[1]}")).isInstanceOf(IOException.class).hasMessageContaining("has no component \"bans\"");
+        assertThatThrownBy(() -> restore(machine, "{\"bans\":[1]}"))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("has no component \"bans\"");
         assertThatThrownBy(() -> restore(machine, "{\"joins\":1")).isInstanceOf(IOException.class);
         assertThatThrownBy(() -> restore(machine, "")).isInstanceOf(IOException.class);
         restore(machine, "{\"joins\":1}");

@@ -13,7 +13,10 @@ import org.junit.jupiter.api.Test;
 
 /** One test for each row of "Change a record" in docs/guides/typed-state-machine.md. */
 class RecordChangesTest {
-    enum Size { SMALL, LARGE }
+    enum Size {
+        SMALL,
+        LARGE
+    }
 
     record Add(String item, int amount, Size size) {}
 
@@ -45,7 +48,11 @@ class RecordChangesTest {
         assertBothReleasesRead(Moved.Add.class, new Moved.Add(Size.LARGE, 5, "a"));
     }
 
-    enum Volume { SMALL, @JsonProperty("LARGE") BIG }
+    enum Volume {
+        SMALL,
+        @JsonProperty("LARGE")
+        BIG
+    }
 
     @JsonTypeName("Add")
     record Renamed(@JsonProperty("item") String product, int amount, Volume size) {}
@@ -56,11 +63,20 @@ class RecordChangesTest {
     }
 
     @JsonTypeName("Add")
-    record Extended(String item, int amount, Size size, long count, List<String> tags, Optional<String> note, @Nullable String owner) {}
+    record Extended(
+            String item,
+            int amount,
+            Size size,
+            long count,
+            List<String> tags,
+            Optional<String> note,
+            @Nullable String owner) {}
 
     @Test
     void addAComponentThatCanBeEmpty() {
-        assertBothReleasesRead(Extended.class, new Extended("a", 5, Size.LARGE, 0, List.of(), Optional.empty(), null));
+        assertBothReleasesRead(
+                Extended.class,
+                new Extended("a", 5, Size.LARGE, 0, List.of(), Optional.empty(), null));
         Extended used = new Extended("a", 5, Size.LARGE, 1, List.of("t"), Optional.of("n"), "o");
         assertThat(convert(used, Extended.class, Extended.class)).isEqualTo(used);
         assertOldReleaseRefuses(Extended.class, used, "has no component \"count\"");
@@ -78,21 +94,32 @@ class RecordChangesTest {
         assertOldReleaseRefuses(Change.class, new Change.Clear(), "has no type \"Clear\"");
     }
 
-    enum MoreSizes { SMALL, MEDIUM, LARGE }
+    enum MoreSizes {
+        SMALL,
+        MEDIUM,
+        LARGE
+    }
 
     @JsonTypeName("Add")
     record Widened(Optional<String> item, long amount, MoreSizes size) {}
 
     @Test
     void addAConstant() {
-        assertOldReleaseRefuses(Widened.class, new Widened(Optional.of("a"), 5, MoreSizes.MEDIUM), "has no constant \"MEDIUM\"");
+        assertOldReleaseRefuses(
+                Widened.class,
+                new Widened(Optional.of("a"), 5, MoreSizes.MEDIUM),
+                "has no constant \"MEDIUM\"");
     }
 
     @Test
     void widenAComponent() {
         assertBothReleasesRead(Widened.class, new Widened(Optional.of("a"), 5, MoreSizes.LARGE));
-        assertOldReleaseRefuses(Widened.class, new Widened(Optional.of("a"), 1L << 40, MoreSizes.LARGE), "/Add/amount");
-        assertOldReleaseRefuses(Widened.class, new Widened(Optional.empty(), 5, MoreSizes.LARGE), "is missing");
+        assertOldReleaseRefuses(
+                Widened.class,
+                new Widened(Optional.of("a"), 1L << 40, MoreSizes.LARGE),
+                "/Add/amount");
+        assertOldReleaseRefuses(
+                Widened.class, new Widened(Optional.empty(), 5, MoreSizes.LARGE), "is missing");
     }
 
     @JsonTypeName("Add")
@@ -136,7 +163,10 @@ class RecordChangesTest {
         assertNewReleaseRefuses(Stricter.class, "too many");
     }
 
-    enum Reversed { LARGE, SMALL }
+    enum Reversed {
+        LARGE,
+        SMALL
+    }
 
     record Sizes(Set<Size> all) {}
 
@@ -145,7 +175,9 @@ class RecordChangesTest {
 
     @Test
     void reorderConstants() {
-        assertThat(convert(new Sizes(Set.of(Size.values())), Sizes.class, ReversedSizes.class).all())
+        assertThat(
+                        convert(new Sizes(Set.of(Size.values())), Sizes.class, ReversedSizes.class)
+                                .all())
                 .containsExactly(Reversed.LARGE, Reversed.SMALL);
     }
 }
