@@ -113,6 +113,7 @@ class NewGroupRolloutTest {
         foundThree(1);
         deploy(1, NEW);
         deploy(2, NEW);
+        world.pass(Duration.ofSeconds(3)); // n1 learns that n2 has opened the group
         deploy(2, OLD);
         deploy(3, NEW);
         world.pass(Duration.ofSeconds(10));
