@@ -246,7 +246,7 @@ public final class Subscriber {
 
     private void push(Reply... parts) {
         if (output != null) {
-            output.push(new Reply.Array(List.of(parts)));
+            output.push(Reply.push(List.of(parts)));
         }
     }
 

@@ -441,8 +441,7 @@ final class Connection extends SimpleChannelInboundHandler<ClientRequest> {
                 disconnect("it reads its notifications too slowly");
             }
             if (!closing) {
-                Reply push = reply instanceof Reply.Array parts ? Reply.push(parts.all()) : reply;
-                ByteBuf out = Unpooled.wrappedBuffer(session.protocol().encode(push));
+                ByteBuf out = Unpooled.wrappedBuffer(session.protocol().encode(reply));
                 long bytes = out.readableBytes();
                 replies.add(bytes);
                 unsentBytes += bytes;
