@@ -60,7 +60,11 @@ final class DeadlineIndex {
         }
         int index = pageOf(deadline);
         Page page = pages.get(index);
-        page.deadlines.add(-Collections.binarySearch(page.deadlines, deadline) - 1, deadline);
+        if (page.deadlines.isEmpty() || lastMillis(page) < deadline.millis()) {
+            page.deadlines.add(deadline);
+        } else {
+            page.deadlines.add(-Collections.binarySearch(page.deadlines, deadline) - 1, deadline);
+        }
         page.bytes += deadline.bytes();
         size++;
         if (page.deadlines.size() == PAGE_KEYS) {
@@ -68,11 +72,11 @@ final class DeadlineIndex {
         }
     }
 
-    /** Removes a deadline that is in the index. */
-    void remove(Deadline deadline) {
+    /** Removes a deadline that is in the index, and returns the index's instance of its key. */
+    Key remove(Deadline deadline) {
         int index = pageOf(deadline);
         Page page = pages.get(index);
-        page.deadlines.remove(Collections.binarySearch(page.deadlines, deadline));
+        Deadline removed = page.deadlines.remove(Collections.binarySearch(page.deadlines, deadline));
         page.bytes -= deadline.bytes();
         size--;
         if (page.deadlines.isEmpty()) {
@@ -81,6 +85,7 @@ final class DeadlineIndex {
             mergeIntoPrevious(index + 1);
             mergeIntoPrevious(index);
         }
+        return removed.key();
     }
 
     /** Removes and returns the deadlines up to and including the given time, in order. */

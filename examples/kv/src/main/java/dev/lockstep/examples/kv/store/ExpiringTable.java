@@ -52,20 +52,18 @@ final class ExpiringTable {
         StoredValue old = unlessExpired(replaced);
         long oldBytes = MemoryLimit.sizeOf(key, old);
         long newBytes = MemoryLimit.sizeOf(key, stored);
+        // Share the table's instance of the key, so that its bytes are in memory only once.
+        Key shared = replaced == null ? key : null;
         if (old != null && old.isVolatile()) {
-            deadlines.remove(new Deadline(old.deadlineMillis(), key, (int) oldBytes));
+            shared = deadlines.remove(new Deadline(old.deadlineMillis(), key, (int) oldBytes));
         }
         if (stored != null && stored.isVolatile()) {
-            // Share the table's instance of the key, so that its bytes are in memory only once.
-            Key shared = replaced == null ? key : table.intern(key);
+            shared = shared == null ? table.intern(key) : shared;
             deadlines.add(new Deadline(stored.deadlineMillis(), shared, (int) newBytes));
         }
         size += (stored == null ? 0 : 1) - (old == null ? 0 : 1);
         usedBytes += newBytes - oldBytes;
-        long owedBytes = newBytes - oldBytes;
-        while (owedBytes > 0 && !backlog.isEmpty()) {
-            owedBytes -= reclaimOne();
-        }
+        reclaimBytes(newBytes - oldBytes);
         return old;
     }
 
@@ -85,6 +83,14 @@ final class ExpiringTable {
     void reclaim(int maxKeys) {
         for (int i = 0; i < maxKeys && !backlog.isEmpty(); i++) {
             reclaimOne();
+        }
+    }
+
+    /** Frees expired entries of at least the given total size, or else all of them. */
+    void reclaimBytes(long bytes) {
+        long owedBytes = bytes;
+        while (owedBytes > 0 && !backlog.isEmpty()) {
+            owedBytes -= reclaimOne();
         }
     }
 

@@ -63,7 +63,9 @@ final class KeyTable {
         int index = pageOf(key);
         Page page = pages.get(index);
         int at = page.search(key);
-        page.latestDeadlineMillis = Math.max(page.latestDeadlineMillis, value.deadlineMillis());
+        if (value.deadlineMillis() > page.latestDeadlineMillis) {
+            page.latestDeadlineMillis = value.deadlineMillis();
+        }
         if (at >= 0) {
             StoredValue old = page.values[at];
             page.values[at] = value;
@@ -210,8 +212,10 @@ final class KeyTable {
         }
 
         void tightenLatestDeadline() {
+            // Each value is a likely cache miss, so stop when the old bound proves to be exact.
+            long bound = latestDeadlineMillis;
             latestDeadlineMillis = NOTHING_EXPIRED;
-            for (int at = 0; at < size; at++) {
+            for (int at = 0; at < size && latestDeadlineMillis < bound; at++) {
                 latestDeadlineMillis = Math.max(latestDeadlineMillis, values[at].deadlineMillis());
             }
         }

@@ -20,7 +20,7 @@ public record MemoryLimit(long membersBytes, long overrideBytes) {
 
     private static final int DEADLINE_BYTES = 64;
     private static final int ARRAY_HEADER_BYTES = 16;
-    private static final long G1_REGION_BYTES = 1024 * 1024;
+    private static final int G1_REGION_BYTES = 1024 * 1024;
 
     /** Returns the limit in effect. */
     public long bytes() {
@@ -46,9 +46,10 @@ public record MemoryLimit(long membersBytes, long overrideBytes) {
     /** G1 gives a humongous array whole regions, and does not split others between regions. */
     private static long sizeOf(Payload array) {
         long bytes = roundUp(ARRAY_HEADER_BYTES + array.size(), Long.BYTES);
+        // Every write gets here, and int division is faster than long division.
         return bytes > G1_REGION_BYTES / 2
                 ? roundUp(bytes, G1_REGION_BYTES)
-                : G1_REGION_BYTES / (G1_REGION_BYTES / bytes);
+                : G1_REGION_BYTES / (G1_REGION_BYTES / (int) bytes);
     }
 
     private static long roundUp(long bytes, long unit) {
