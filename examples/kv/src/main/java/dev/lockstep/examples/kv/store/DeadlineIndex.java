@@ -76,7 +76,8 @@ final class DeadlineIndex {
     Key remove(Deadline deadline) {
         int index = pageOf(deadline);
         Page page = pages.get(index);
-        Deadline removed = page.deadlines.remove(Collections.binarySearch(page.deadlines, deadline));
+        Deadline removed =
+                page.deadlines.remove(Collections.binarySearch(page.deadlines, deadline));
         page.bytes -= deadline.bytes();
         size--;
         if (page.deadlines.isEmpty()) {

@@ -194,9 +194,14 @@ final class Keyspace implements ReadView {
     /** Sets or removes an entry, and returns whether the key existed. */
     private boolean replace(Key key, @Nullable StoredValue stored) {
         StoredValue old = entries.replace(key, stored);
-        if (undo != null && undo.flushed == null && !undo.entries.containsKey(key)) {
+        // Memory that is kept for a rollback must displace expired entries, as new entries do.
+        if (undo != null && undo.flushed != null) {
+            undo.flushed.reclaimBytes(MemoryLimit.sizeOf(key, stored));
+        } else if (undo != null && !undo.entries.containsKey(key)) {
+            long oldBytes = MemoryLimit.sizeOf(key, old);
             undo.entries.put(key, old);
-            undo.retainedBytes += MemoryLimit.sizeOf(key, old);
+            undo.retainedBytes += oldBytes;
+            entries.reclaimBytes(oldBytes);
         }
         return old != null;
     }

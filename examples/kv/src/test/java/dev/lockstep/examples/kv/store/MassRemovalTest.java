@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The expected checksums come from the store of commit 4209f61b, which removes keys one by one. */
 class MassRemovalTest {
@@ -49,6 +51,32 @@ class MassRemovalTest {
         kv.at(200, Fixture.set("large", "v".repeat(1_000_000)));
         assertThat((KEYS - kv.store.unreclaimedKeys()) * bytesPerKey)
                 .isBetween(1_000_000L, 1_200_000L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void transactionFreesAsMuchExpiredMemoryAsItKeepsForRollback(boolean flushes) {
+        Keyspace space = new Keyspace();
+        for (int i = 0; i < KEYS; i++) {
+            space.put(Key.of("k" + i), new StoredValue(Payload.EMPTY, 100));
+        }
+        long bytesPerKey = space.usedBytes() / KEYS;
+        Key key = Key.of("large");
+        Payload original = Payload.of("a".repeat(1_000_000));
+        space.put(key, new StoredValue(original, StoredValue.NEVER));
+        space.advanceTo(200);
+
+        space.begin();
+        if (flushes) {
+            space.clear();
+        }
+        space.put(key, new StoredValue(Payload.of("b".repeat(1_000_000)), StoredValue.NEVER));
+        space.rollBack();
+
+        assertThat((KEYS - space.unreclaimedKeys()) * bytesPerKey)
+                .isBetween(1_000_000L, 1_200_000L);
+        assertThat(space.size()).isOne();
+        assertThat(space.find(key).value()).isEqualTo(original);
     }
 
     @Test
