@@ -85,8 +85,9 @@ public final class HostGroups {
         this.receiveLoop = receiveLoop;
         this.placement = placement;
         this.opener = opener;
-        this.newGroups = new NewGroups(first, store.identity().node());
-        this.startedWithGroups = !store.replicas().isEmpty();
+        List<GroupId> stored = store.replicas().stream().map(replica -> replica.group()).toList();
+        this.newGroups = new NewGroups(first, store.identity().node(), stored);
+        this.startedWithGroups = !stored.isEmpty();
     }
 
     /** Returns the configured peers. */

@@ -2,12 +2,14 @@ package dev.lockstep.raft.runtime;
 
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.runtime.replica.GroupHandle;
 import dev.lockstep.raft.runtime.replica.Replica;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -28,11 +30,22 @@ final class NewGroups {
     /** Covers the first election, which would otherwise make all hosts unready at once. */
     private static final int GRACE_ELECTION_TIMEOUTS = 4;
 
+    /**
+     * How long a new group waits for the application to open a stored one, which may be retired.
+     */
+    private static final int UNOPENED_ELECTION_TIMEOUTS = 30;
+
     private final CoreLoop loop;
     private final NodeId self;
 
     /** The open groups whose voters count as the cluster's. */
     private final Set<GroupHandle> references = new LinkedHashSet<>();
+
+    /** The groups that the host stored when it started. */
+    private final Set<GroupId> stored;
+
+    /** The stored groups that the application has yet to open. */
+    private final Set<GroupId> unopened;
 
     private final Map<GroupHandle, Waiting> waiting = new LinkedHashMap<>();
     private boolean polling;
@@ -51,9 +64,11 @@ final class NewGroups {
         }
     }
 
-    NewGroups(CoreLoop loop, NodeId self) {
+    NewGroups(CoreLoop loop, NodeId self, List<GroupId> stored) {
         this.loop = loop;
         this.self = self;
+        this.stored = new HashSet<>(stored);
+        this.unopened = new HashSet<>(stored);
     }
 
     /**
@@ -63,6 +78,7 @@ final class NewGroups {
      * @param awaitsVoters whether it cannot bootstrap until it is told the voters
      */
     synchronized void opened(GroupHandle group, boolean isReference, boolean awaitsVoters) {
+        unopened.remove(group.group());
         if (isReference) {
             references.add(group);
         }
@@ -76,6 +92,7 @@ final class NewGroups {
     synchronized void closed(GroupHandle group) {
         references.remove(group);
         waiting.remove(group);
+        stored.remove(group.group()); // it may be removed, and opened again without its data
     }
 
     /** Returns whether a group that counts for the cluster's voters has been bootstrapped. */
@@ -113,7 +130,8 @@ final class NewGroups {
         }
         state.foundingNanos = now;
         // The application may be about to open the groups that this host stores.
-        boolean isEarly = now - state.openedNanos < timeoutNanos;
+        int timeouts = unopened.isEmpty() ? 1 : UNOPENED_ELECTION_TIMEOUTS;
+        boolean isEarly = now - state.openedNanos < timeouts * timeoutNanos;
         if (voters != null && !voters.equals(state.told) && !(voters.isEmpty() && isEarly)) {
             group.turn().post(() -> tell(group, state, voters));
         }
@@ -139,6 +157,7 @@ final class NewGroups {
         for (GroupHandle group : references) {
             Configuration known = group.view().configuration();
             isEstablished |= known != null && group.view().history() != null;
+            isEstablished |= stored.contains(group.group()); // even while it is still loading
             if (known != null && serves(group) && known.membership().on(self) != null) {
                 if (!known.committed() || known.membership().isJoint()) {
                     return null;

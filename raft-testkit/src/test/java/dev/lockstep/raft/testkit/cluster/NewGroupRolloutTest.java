@@ -79,6 +79,36 @@ class NewGroupRolloutTest {
     }
 
     @Test
+    void firstNodeDoesNotBootstrapAloneWhileItsApplicationStarts() throws IOException {
+        create(1);
+        peers.put(1, nodes(1));
+        deploy(1, OLD);
+        add(2, OLD, 1, 2);
+        add(3, OLD, 1, 2, 3);
+        kill(1);
+        start(1, List.of("orders"));
+        world.pass(Duration.ofSeconds(10));
+        assertThat(orders(1).history()).isEmpty();
+        RaftHost host = hosts.get(1);
+        world.open(host, "stock", new Sum(), sum -> host.open("stock", sum));
+        await("orders to be pending", orders(1)::isPending);
+        deploy(2, NEW);
+        deploy(3, NEW);
+        assertServedBy(1, 2, 3);
+    }
+
+    @Test
+    void groupStartsOnThePeersIfAllStoredGroupsAreRetired() throws IOException {
+        foundThree(1);
+        for (int node = 1; node <= 3; node++) {
+            kill(node);
+            start(node, List.of("orders"));
+        }
+        world.pass(Duration.ofSeconds(30));
+        assertServedBy(1, 2, 3);
+    }
+
+    @Test
     void allFoundersReplacedAndStillListed() throws IOException {
         foundThree(1);
         for (int node = 4; node <= 6; node++) {
