@@ -57,11 +57,7 @@ final class CoordinationConfiguration {
     @Lazy(false)
     ShutdownWatchdog lockstepShutdownWatchdog(
             ApplicationContext context, Coordination coordination) {
-        Duration phase =
-                Binder.get(context.getEnvironment())
-                        .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
-                        .orElse(Duration.ofSeconds(30));
-        return new ShutdownWatchdog(context, coordination, phase.dividedBy(2));
+        return new ShutdownWatchdog(context, coordination);
     }
 
     @Configuration(proxyBeanMethods = false)

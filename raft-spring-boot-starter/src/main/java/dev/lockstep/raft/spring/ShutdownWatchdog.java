@@ -15,8 +15,9 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.Ordered;
 
 /**
- * Aborts waits that would hold up the shutdown. Spring waits for running jobs and requests before
- * it closes {@link Coordination}, and a call such as {@code lock()} outlasts any outage.
+ * Aborts waits that would hold up a shutdown without a quorum. Spring waits for running jobs and
+ * requests before it closes {@link Coordination}, and a call such as {@code lock()} outlasts any
+ * outage.
  *
  * <p>Closing {@code Coordination} early would end those calls too, but could release a lock under
  * which another job still works.
@@ -31,14 +32,11 @@ final class ShutdownWatchdog
 
     private final ApplicationContext context;
     private final Coordination coordination;
-    private final Duration maxWait;
     private final Thread thread = new Thread(this::watch, "spring-shutdown-watchdog");
 
-    /** With a quorum, a wait may last for {@code maxWait} of the shutdown. */
-    ShutdownWatchdog(ApplicationContext context, Coordination coordination, Duration maxWait) {
+    ShutdownWatchdog(ApplicationContext context, Coordination coordination) {
         this.context = context;
         this.coordination = coordination;
-        this.maxWait = maxWait;
         thread.setDaemon(true);
     }
 
@@ -58,8 +56,7 @@ final class ShutdownWatchdog
     }
 
     private void watch() {
-        long startNanos = System.nanoTime();
-        long answeredNanos = startNanos;
+        long answeredNanos = System.nanoTime();
         try {
             while (true) {
                 Thread.sleep(PAUSE_MILLIS);
@@ -67,9 +64,7 @@ final class ShutdownWatchdog
                     answeredNanos = System.nanoTime();
                 }
                 if (System.nanoTime() - answeredNanos >= OUTAGE_NANOS) {
-                    abort(Duration.ofMillis(PAUSE_MILLIS), "the cluster does not answer");
-                } else if (System.nanoTime() - startNanos >= maxWait.toNanos()) {
-                    abort(maxWait, "half of spring.lifecycle.timeout-per-shutdown-phase is over");
+                    abort();
                 }
             }
         } catch (InterruptedException closed) {
@@ -93,10 +88,12 @@ final class ShutdownWatchdog
         }
     }
 
-    private void abort(Duration minAge, String reason) {
-        int aborted = coordination.abortWaits(minAge);
+    private void abort() {
+        int aborted = coordination.abortWaits(Duration.ofMillis(PAUSE_MILLIS));
         if (aborted > 0) {
-            LOG.warn("Aborted {} blocked calls to let the application stop: {}", aborted, reason);
+            LOG.warn(
+                    "Aborted {} blocked calls to let the application stop: the cluster does not answer",
+                    aborted);
         }
     }
 

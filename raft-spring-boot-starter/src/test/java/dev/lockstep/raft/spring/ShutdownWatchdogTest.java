@@ -57,8 +57,7 @@ class ShutdownWatchdogTest {
                             "lockstep.cluster=c",
                             "lockstep.node=n1",
                             "lockstep.peers=" + peers,
-                            "lockstep.proposal-timeout=5m",
-                            "spring.lifecycle.timeout-per-shutdown-phase=1h")
+                            "lockstep.proposal-timeout=5m")
                     .run(
                             context -> {
                                 Coordination shared = context.getBean(Coordination.class);
@@ -87,9 +86,25 @@ class ShutdownWatchdogTest {
     }
 
     @Test
-    void waitBehindAHolderEndsAndTheHolderKeepsItsLock() {
+    void waitContinuesOnAHealthyCluster() {
         Applications.in(directory)
-                .withPropertyValues("spring.lifecycle.timeout-per-shutdown-phase=1s")
+                .withPropertyValues("spring.lifecycle.timeout-per-shutdown-phase=100ms")
+                .run(
+                        context -> {
+                            FencedLock lock = context.getBean(Coordination.class).lock("a");
+                            lock(lock);
+                            Future<?> waiter = blocked(() -> lock(lock));
+                            context.publishEvent(
+                                    new ContextClosedEvent(context.getSourceApplicationContext()));
+                            await().during(Duration.ofSeconds(1)).until(() -> !waiter.isDone());
+                            lock.unlock();
+                            assertThat(waiter).succeedsWithin(Duration.ofSeconds(30));
+                        });
+    }
+
+    @Test
+    void abortedWaitLeavesTheQueueAndTheHolderKeepsItsLock() {
+        Applications.in(directory)
                 .run(
                         context -> {
                             Coordination shared = context.getBean(Coordination.class);
@@ -97,12 +112,11 @@ class ShutdownWatchdogTest {
                             lock(lock);
                             Future<?> waiter = blocked(() -> lock(lock));
                             assertThat(shared.abortWaits(Duration.ofDays(1))).isZero();
-                            context.publishEvent(
-                                    new ContextClosedEvent(context.getSourceApplicationContext()));
+                            await().until(() -> shared.abortWaits(Duration.ZERO) == 1);
                             assertAborted(waiter);
                             assertThat(lock.isHeldByCurrentThread()).isTrue();
                             lock.unlock();
-                            await().until(() -> !lock.isLocked()); // the waiter left the queue
+                            await().until(() -> !lock.isLocked());
                         });
     }
 }
