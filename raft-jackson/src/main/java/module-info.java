@@ -3,6 +3,7 @@ module dev.lockstep.raft.jackson {
     requires transitive dev.lockstep.raft.core;
     requires transitive com.fasterxml.jackson.annotation;
     requires com.fasterxml.jackson.core;
+    requires org.slf4j;
     requires static org.jspecify;
 
     exports dev.lockstep.raft.jackson;

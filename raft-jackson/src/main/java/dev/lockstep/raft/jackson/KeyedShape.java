@@ -75,7 +75,9 @@ final class KeyedShape extends Shape {
         if (purpose != Purpose.STATE) {
             return declared;
         }
-        Order actual = Order.of(keysOf(value)); // also refuses a comparator
+        // Both refuse a custom comparator. The spliterator of a descending view reports none.
+        Comparator<?> comparator = comparatorOf(value);
+        Order actual = comparator != null ? Order.sortedBy(comparator) : Order.of(keysOf(value));
         return declared == Order.CANONICAL ? actual : declared;
     }
 

@@ -2,6 +2,8 @@ package dev.lockstep.raft.jackson;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -33,7 +35,11 @@ enum Order {
         if (!spliterator.hasCharacteristics(Spliterator.SORTED)) {
             return spliterator.hasCharacteristics(Spliterator.ORDERED) ? INSERTION : CANONICAL;
         }
-        Comparator<?> comparator = spliterator.getComparator();
+        return sortedBy(spliterator.getComparator());
+    }
+
+    /** Returns the order of a sorted set or map, or throws if a restore cannot reproduce it. */
+    static Order sortedBy(@Nullable Comparator<?> comparator) {
         if (comparator instanceof Shape) {
             return CANONICAL;
         }
@@ -43,6 +49,17 @@ enum Order {
         throw new IllegalArgumentException(
                 "the state has a sorted set or map with a comparator, which a snapshot cannot store."
                         + " Use keys that implement Comparable instead");
+    }
+
+    /** Returns whether a value is a set or map whose order can differ between processes. */
+    static boolean isUnspecified(@Nullable Object value) {
+        if (value instanceof Map<?, ?> map) {
+            return !(map instanceof EnumMap<?, ?>) && isUnspecified(map.keySet());
+        }
+        return value instanceof Set<?> set
+                && !set.isEmpty()
+                && !(set instanceof EnumSet<?>)
+                && !set.spliterator().hasCharacteristics(Spliterator.ORDERED);
     }
 
     static Order named(String storedName) {

@@ -13,17 +13,23 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A record, as an object whose members are sorted by stored name. Empty components are left out, so
  * a release that adds one writes the same bytes as its predecessor until it uses the component.
  */
 final class RecordShape extends Shape {
+    private static final Logger LOG = LoggerFactory.getLogger(JsonCodecs.class);
+
     private final Class<?> type;
     private final Constructor<?> constructor;
     private final StoredNames<Integer> positions;
     private final List<Component> declared = new ArrayList<>();
     private final List<Component> sorted = new ArrayList<>();
+
+    private volatile boolean warnedOfLostOrder;
 
     private record Component(String name, Field field, Shape shape, boolean nullable) {
         // An accessor may be overridden to return something other than the stored value.
@@ -142,7 +148,35 @@ final class RecordShape extends Shape {
                 }
             }
         }
-        return create(values);
+        Object record = create(values);
+        if (purpose != Purpose.RESULT && !warnedOfLostOrder) {
+            warnOfLostOrder(record, values);
+        }
+        return record;
+    }
+
+    /**
+     * Reports a constructor that copies an ordered collection into a hash table. This is no error,
+     * because it is harmless unless the logic iterates the copy. No test in one JVM can find it:
+     * the order of {@code Set.copyOf} only differs between processes.
+     */
+    @SuppressWarnings("ReferenceEquality") // only a replaced collection can have lost its order
+    private void warnOfLostOrder(Object record, @Nullable Object[] arguments) {
+        for (int i = 0; i < arguments.length; i++) {
+            Component component = declared.get(i);
+            if (component.shape() instanceof KeyedShape
+                    && component.of(record) != arguments[i]
+                    && Order.isUnspecified(component.of(record))) {
+                warnedOfLostOrder = true;
+                LOG.warn(
+                        "The constructor of {} copies \"{}\" into a hash table, as Set.copyOf and"
+                                + " Map.copyOf do. Its order can differ between processes, so"
+                                + " replicas diverge if apply depends on it. Remove the copy, or"
+                                + " copy into a LinkedHashSet or LinkedHashMap",
+                        type.getName(),
+                        component.field().getName());
+            }
+        }
     }
 
     @Override

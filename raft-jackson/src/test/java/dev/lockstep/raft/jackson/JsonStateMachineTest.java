@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -189,6 +190,19 @@ class JsonStateMachineTest {
                                         new Mutable(
                                                 Map.of(), Optional.empty(), new PriorityQueue<>())))
                 .hasMessageContaining("PriorityQueue");
+    }
+
+    record Scores(SortedSet<Integer> best, Map<Integer, String> names) {}
+
+    /** Unlike other sorted collections, these views hide their comparator from a spliterator. */
+    @Test
+    void descendingViewIsRefused() {
+        Holder<Scores> machine = new Holder<>(Scores.class, new Scores(new TreeSet<>(), Map.of()));
+        machine.setState(new Scores(new TreeSet<>(Set.of(1, 2)).descendingSet(), Map.of()));
+        assertThatThrownBy(machine::snapshot).hasMessageContaining("comparator");
+        machine.setState(
+                new Scores(new TreeSet<>(), new TreeMap<Integer, String>().descendingMap()));
+        assertThatThrownBy(machine::snapshot).hasMessageContaining("comparator");
     }
 
     record Node(List<Node> children) {}
