@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -46,6 +47,20 @@ final class StoredValues {
         return missing.isEmpty()
                 ? Optional.empty()
                 : Optional.of("missing " + String.join(", ", missing));
+    }
+
+    /**
+     * Returns whether two snapshots of the same code hold the same data. Field names count here,
+     * because they can be the keys of a map.
+     */
+    static boolean same(Payload a, Payload b) {
+        return Values.isBinary(a) || Values.isBinary(b)
+                ? Arrays.equals(sorted(a), sorted(b))
+                : sortedTokens(a).equals(sortedTokens(b));
+    }
+
+    private static List<String> sortedTokens(Payload text) {
+        return TOKEN.matcher(text.asString()).results().map(MatchResult::group).sorted().toList();
     }
 
     private record Value(String name, String text) {}

@@ -33,9 +33,15 @@ record Verification(
         restored.restore(recording.snapshot(), recording.before().size());
         Payload fromSnapshot = continueFromSnapshotIndex(restored, "after restoring the snapshot");
 
-        if (comparesValues
-                && (StoredValues.lost(fromLog, fromSnapshot).isPresent()
-                        || StoredValues.lost(fromSnapshot, fromLog).isPresent())) {
+        if (comparesValues) {
+            requireSameState(fromLog, fromSnapshot);
+            // State that no snapshot holds shows only in the effect of later commands.
+            requireSameState(replayed.snapshot(), restored.snapshot());
+        }
+    }
+
+    private static void requireSameState(Payload fromLog, Payload fromSnapshot) {
+        if (!StoredValues.same(fromLog, fromSnapshot)) {
             throw new AssertionError(
                     "replaying the commands and restoring the snapshot give different states, so"
                             + " replicas would diverge"

@@ -162,6 +162,24 @@ class UpgradeCheckTest {
         assertFails(release(o -> o.onApply = s -> s.replace("{", "{\"count\":1,")), "diverge");
     }
 
+    /** An object mapper writes the keys of a map as field names. */
+    @Test
+    void keyThatOnlyARestoreChangesFails() {
+        assertFails(release(o -> o.onRestore = s -> s.replace("note", "NOTE")), "diverge");
+    }
+
+    @Test
+    void stateThatDiffersOnlyAfterFurtherCommandsFails() {
+        Consumer<Orders> change =
+                o ->
+                        o.onRestore =
+                                restored -> {
+                                    o.onApply = UpgradeCheckTest::dropNote;
+                                    return restored;
+                                };
+        assertFails(release(change), "diverge");
+    }
+
     @Test
     void exceptionsNameTheCall() {
         UnaryOperator<String> reject =
