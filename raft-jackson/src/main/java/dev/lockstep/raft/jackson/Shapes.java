@@ -124,6 +124,12 @@ final class Shapes {
             sealed.add(type, this);
             return sealed;
         }
+        if (type.isInterface() && !type.getName().startsWith("java.")) {
+            throw refused(
+                    type,
+                    place,
+                    "Add \"sealed\" to the interface, so that all its records are known");
+        }
         throw unsupported(type, place);
     }
 

@@ -265,6 +265,14 @@ class JsonCodecsTest {
                 .hasMessageContaining(type.getName());
     }
 
+    interface Unsealed {}
+
+    @Test
+    void errorForAnUnsealedInterfaceNamesTheFix() {
+        assertThatThrownBy(() -> JsonCodecs.of(Unsealed.class))
+                .hasMessageContaining("Add \"sealed\"");
+    }
+
     sealed interface SameTypeName {
         record A() implements SameTypeName {}
 

@@ -88,7 +88,9 @@ public final class UpgradeCheck<C, Q> {
     /**
      * Compares only results, events and queries with a release, and not the values in its stored
      * bytes. Use this after dropping a field on purpose or changing a binary format, and for
-     * snapshots whose bytes vary. The release's recording must contain queries.
+     * snapshots whose bytes vary. The release's recording must contain queries. Never use it to
+     * accept a changed effect of a command: it also skips the comparison of the replayed with the
+     * restored state.
      */
     public UpgradeCheck<C, Q> allowFormatChange(String release) {
         changedFormats.add(fileName(release));

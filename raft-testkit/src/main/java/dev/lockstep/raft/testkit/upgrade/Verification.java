@@ -103,7 +103,7 @@ record Verification(
                             + " does not keep the recorded data: "
                             + lost.get()
                             + difference(recorded, actual)
-                            + "\n  If the change is intended, call allowFormatChange.");
+                            + "\n  If an existing command has a new effect, undo that and add a new command: replicas would diverge. Call allowFormatChange only if the stored format alone changed, because it also turns off the check for divergence.");
         }
     }
 

@@ -181,6 +181,11 @@ class UpgradeCheckTest {
     }
 
     @Test
+    void changedLogicIsNotPresentedAsAFormatChange() {
+        assertFails(release(o -> o.onApply = UpgradeCheckTest::dropNote), "add a new command");
+    }
+
+    @Test
     void exceptionsNameTheCall() {
         UnaryOperator<String> reject =
                 text -> {
