@@ -79,7 +79,7 @@ class SnapshotHostTest {
             assertThat(cluster.sumOn(group.status().node().value())).isEqualTo(20);
             assertThat(get(group.snapshot())).isGreaterThanOrEqualTo(20);
         }
-        assertThat(cluster.disk("n1").keptEntries(ThreeHosts.GROUP)).isLessThan(20);
+        await().until(() -> cluster.disk("n1").keptEntries(ThreeHosts.GROUP) < 20);
         cluster.add("n1", 3);
         cluster.close();
         SumMachine again = new SumMachine();
