@@ -11,6 +11,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -64,6 +65,12 @@ final class RecordShape extends Shape {
             Shapes.refuseClassNames(field, place);
             if (!field.trySetAccessible()) {
                 throw notOpen();
+            }
+            if (field.getType() == Optional.class && isNullable(field)) {
+                throw new IllegalArgumentException(
+                        "cannot store "
+                                + place
+                                + ": null and an empty Optional would be stored alike. Remove @Nullable");
             }
             declared.add(
                     new Component(

@@ -180,4 +180,13 @@ class RecordChangesTest {
                                 .all())
                 .containsExactly(Reversed.LARGE, Reversed.SMALL);
     }
+
+    @SuppressWarnings("NullableOptional")
+    record Ambiguous(@Nullable Optional<String> owner) {}
+
+    @Test
+    void nullableOptionalIsRefusedAtStart() {
+        assertThatThrownBy(() -> JsonCodecs.of(Ambiguous.class))
+                .hasMessageContainingAll("owner", "Remove @Nullable");
+    }
 }
