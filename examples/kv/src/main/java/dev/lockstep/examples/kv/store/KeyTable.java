@@ -2,7 +2,6 @@ package dev.lockstep.examples.kv.store;
 
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -107,20 +106,20 @@ final class KeyTable {
 
     /** Returns the last unexpired keys in key order, at most {@code count}. */
     List<Key> lastKeys(int count, long expiredThroughMillis) {
-        List<Key> keys = new ArrayList<>(count);
-        for (int index = pages.size() - 1; index >= 0 && keys.size() < count; index--) {
+        Key[] keys = new Key[count];
+        int first = count;
+        for (int index = pages.size() - 1; index >= 0 && first > 0; index--) {
             Page page = pages.get(index);
             if (page.latestDeadlineMillis <= expiredThroughMillis) {
                 continue;
             }
-            for (int at = page.size - 1; at >= 0 && keys.size() < count; at--) {
+            for (int at = page.size - 1; at >= 0 && first > 0; at--) {
                 if (!page.isExpired(at, expiredThroughMillis)) {
-                    keys.add(page.keys[at]);
+                    keys[--first] = page.keys[at];
                 }
             }
         }
-        Collections.reverse(keys);
-        return keys;
+        return Arrays.asList(keys).subList(first, count);
     }
 
     /** Returns an independent table that shares the keys and values. */

@@ -3,9 +3,8 @@ package dev.lockstep.examples.kv.store;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.Map;
 
 /**
@@ -15,15 +14,31 @@ import java.util.Map;
 final class RemovalLog {
     static final int CAPACITY = 65_536;
 
-    private record Removal(long keyHash, long revision) {}
-
-    private final ArrayDeque<Removal> removals = new ArrayDeque<>();
+    // A ring of primitives, because a flush fills all of it within one command.
+    private long[] keyHashes = new long[16];
+    private long[] revisions = new long[16];
+    private int oldestSlot;
+    private int size;
 
     void add(Key key, long revision) {
-        if (removals.size() == CAPACITY) {
-            removals.removeFirst();
+        add(key.hash(), revision);
+    }
+
+    private void add(long keyHash, long revision) {
+        int slot = slot(size);
+        if (size == CAPACITY) {
+            oldestSlot = slot(1);
+        } else if (size++ == keyHashes.length) {
+            keyHashes = Arrays.copyOf(keyHashes, 2 * slot);
+            revisions = Arrays.copyOf(revisions, 2 * slot);
         }
-        removals.add(new Removal(key.hash(), revision));
+        keyHashes[slot] = keyHash;
+        revisions[slot] = revision;
+    }
+
+    /** Returns the slot of a removal, counted from the oldest. Only a full ring wraps around. */
+    private int slot(int position) {
+        return (oldestSlot + position) % CAPACITY;
     }
 
     /**
@@ -36,37 +51,40 @@ final class RemovalLog {
             return false;
         }
         long oldest = Collections.min(watched.values());
-        for (Iterator<Removal> each = removals.descendingIterator(); each.hasNext(); ) {
-            Removal removal = each.next();
-            if (removal.revision() <= oldest) {
+        for (int position = size - 1; position >= 0; position--) {
+            int slot = slot(position);
+            if (revisions[slot] <= oldest) {
                 return false;
             }
-            if (removal.revision() > watched.getOrDefault(removal.keyHash(), Long.MAX_VALUE)) {
+            if (revisions[slot] > watched.getOrDefault(keyHashes[slot], Long.MAX_VALUE)) {
                 return true;
             }
         }
-        return removals.size() == CAPACITY;
+        return size == CAPACITY;
     }
 
     RemovalLog copy() {
         RemovalLog copy = new RemovalLog();
-        copy.removals.addAll(removals);
+        copy.keyHashes = keyHashes.clone();
+        copy.revisions = revisions.clone();
+        copy.oldestSlot = oldestSlot;
+        copy.size = size;
         return copy;
     }
 
     /** Writes u32 count, then u64 key hash and u64 revision for each removal, oldest first. */
     void writeTo(DataOutputStream out) throws IOException {
-        out.writeInt(removals.size());
-        for (Removal removal : removals) {
-            out.writeLong(removal.keyHash());
-            out.writeLong(removal.revision());
+        out.writeInt(size);
+        for (int position = 0; position < size; position++) {
+            out.writeLong(keyHashes[slot(position)]);
+            out.writeLong(revisions[slot(position)]);
         }
     }
 
     static RemovalLog read(DataInputStream in) throws IOException {
         RemovalLog log = new RemovalLog();
         for (int left = in.readInt(); left > 0; left--) {
-            log.removals.add(new Removal(in.readLong(), in.readLong()));
+            log.add(in.readLong(), in.readLong());
         }
         return log;
     }
