@@ -79,7 +79,8 @@ class StateDigestTest {
             }
             return;
         }
-        if (!owner.getClass().getName().startsWith("dev.lockstep.raft.core.")) {
+        if (owner instanceof Enum<?>
+                || !owner.getClass().getName().startsWith("dev.lockstep.raft.core.")) {
             return;
         }
         for (Class<?> type = owner.getClass(); type != Object.class; ) {
