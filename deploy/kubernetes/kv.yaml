@@ -29,6 +29,7 @@ metadata:
   name: kv
 spec:
   maxUnavailable: 1
+  unhealthyPodEvictionPolicy: IfHealthyBudget # an unready pod may still vote
   selector:
     matchLabels:
       app.kubernetes.io/name: lockstep-kv
@@ -66,7 +67,9 @@ metadata:
 spec:
   replicas: 3
   serviceName: kv-peers
-  podManagementPolicy: Parallel # bootstrap needs all pods
+  podManagementPolicy: Parallel # bootstrap needs all pods, and readiness needs a quorum
+  updateStrategy:
+    type: OnDelete # RollingUpdate can stop a pod while another is down; use rollout.sh
   minReadySeconds: 10
   selector:
     matchLabels:

@@ -34,6 +34,7 @@ import picocli.CommandLine;
 @Tag("slow")
 class KubernetesManifestTest {
     private static final Path MANIFEST = Path.of("../../deploy/kubernetes/kv.yaml");
+    private static final Path RESTORE = MANIFEST.resolveSibling("restore.yaml");
 
     private static final Map<String, Class<? extends HasMetadata>> KINDS =
             Map.of(
@@ -52,8 +53,41 @@ class KubernetesManifestTest {
     void everyFieldExistsInTheKubernetesApi() throws IOException {
         String manifest = Files.readString(MANIFEST);
         parseStrictly(manifest);
+        parseStrictly(Files.readString(RESTORE));
         assertThatThrownBy(() -> parseStrictly(manifest.replace("httpGet", "httpget")))
                 .hasMessageContaining("httpget");
+    }
+
+    @Test
+    void podsStartTogetherAndStopOnlyWithinTheDisruptionBudget() throws IOException {
+        Object set = document(MANIFEST, "StatefulSet");
+        assertThat(get(set, "spec.podManagementPolicy")).isEqualTo("Parallel");
+        assertThat(get(set, "spec.updateStrategy")).isEqualTo(Map.of("type", "OnDelete"));
+
+        Object budget = document(MANIFEST, "PodDisruptionBudget");
+        assertThat(get(budget, "metadata.name")).isEqualTo(get(set, "metadata.name"));
+        assertThat(get(budget, "spec.selector")).isEqualTo(get(set, "spec.selector"));
+        assertThat(get(budget, "spec.maxUnavailable")).isEqualTo(1);
+        assertThat(get(budget, "spec.unhealthyPodEvictionPolicy")).isEqualTo("IfHealthyBudget");
+    }
+
+    @Test
+    void restorePodsUseTheServersVolumesAndUser() throws IOException {
+        Object servers = document(MANIFEST, "StatefulSet");
+        Object restore = document(RESTORE, "StatefulSet");
+        for (String path :
+                List.of(
+                        "metadata.name",
+                        "spec.replicas",
+                        "spec.volumeClaimTemplates",
+                        "spec.template.spec.securityContext",
+                        "spec.template.spec.containers.kv.image",
+                        "spec.template.spec.containers.kv.volumeMounts.data")) {
+            assertThat(get(restore, path)).as(path).isNotNull().isEqualTo(get(servers, path));
+        }
+        assertThat(get(restore, "spec.template.metadata.labels"))
+                .isEqualTo(get(restore, "spec.selector.matchLabels"))
+                .isNotEqualTo(get(servers, "spec.selector.matchLabels"));
     }
 
     private static void parseStrictly(String manifest) {
@@ -77,7 +111,7 @@ class KubernetesManifestTest {
 
     @Test
     void everyPodHasAValidConfigurationThatMatchesItsPortsAndVolumes() throws IOException {
-        Object set = statefulSet();
+        Object set = document(MANIFEST, "StatefulSet");
         Object container = get(set, "spec.template.spec.containers.kv");
         List<PeerAddress> pods = new ArrayList<>();
         for (int i = 0; i < (int) get(set, "spec.replicas"); i++) {
@@ -161,13 +195,13 @@ class KubernetesManifestTest {
         return line.getCommandSpec().findOption(name).getValue();
     }
 
-    private static Object statefulSet() throws IOException {
-        for (Object document : new Yaml().loadAll(Files.readString(MANIFEST))) {
-            if (get(document, "kind").equals("StatefulSet")) {
+    private static Object document(Path file, String kind) throws IOException {
+        for (Object document : new Yaml().loadAll(Files.readString(file))) {
+            if (get(document, "kind").equals(kind)) {
                 return document;
             }
         }
-        throw new AssertionError(MANIFEST + " has no StatefulSet");
+        throw new AssertionError(file + " has no " + kind);
     }
 
     /** Follows a dotted path, which selects list items by their names. */

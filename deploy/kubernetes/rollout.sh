@@ -1,0 +1,109 @@
+#!/bin/sh
+# Replaces the outdated pods of the StatefulSet kv, one at a time, in kubectl's current namespace.
+#
+# Two checks precede each stop. `lockstep status --safe-to-stop` asks the nodes, because a pod's
+# readiness is seconds old and says nothing about its vote. The eviction then takes the disruption
+# budget atomically, which excludes a concurrent node drain or a second run of this script.
+#
+# The script keeps no state: interrupt it and run it again at any time.
+set -eu
+
+if [ ! -f "${1:-}" ]; then
+    echo "usage: $0 LOCKSTEP_JAR [OPTION...]" >&2
+    echo "The options connect lockstep, inside a pod, to that pod's admin endpoint." >&2
+    exit 2
+fi
+jar=$1
+shift
+[ $# -gt 0 ] || set -- -e localhost:8080 --token-file /etc/lockstep/token
+
+name=kv # of the StatefulSet and its container
+selector=app.kubernetes.io/name=lockstep-kv
+attempts=${ATTEMPTS:-180} # per pod, 5 s apart; outlasts the startup probe
+
+set_fields='{.metadata.namespace},{.spec.updateStrategy.type},{.metadata.generation},'\
+'{.status.observedGeneration},{.status.updateRevision},{.spec.replicas},{.status.availableReplicas}'
+pod_fields='{range .items[*]}{.metadata.name},{.metadata.uid},{.metadata.labels.controller-revision-hash},'\
+'{.status.containerStatuses[?(@.name=="'$name'")].started},{.status.conditions[?(@.type=="Ready")].status},'\
+'{.metadata.deletionTimestamp}{"\n"}{end}'
+
+# Sets target to the next pod, or to nothing if the rollout is complete. Fails with a reason if it must wait.
+choose() {
+    reason="kubectl cannot read the StatefulSet, its disruption budget or its pods"
+    state=$(kubectl get statefulset "$name" -o "jsonpath=$set_fields") || return 1
+    IFS=, read -r namespace strategy generation observed wanted replicas available <<END
+$state
+END
+    if [ "$strategy" != OnDelete ]; then
+        echo "The update strategy is $strategy, so Kubernetes stops pods without these checks." \
+            "Change it to OnDelete; see deploy/README.md." >&2
+        exit 1
+    fi
+    kubectl get poddisruptionbudget "$name" >/dev/null || return 1 # without it, any eviction succeeds
+    pods=$(kubectl get pods -l "$selector" -o "jsonpath=$pod_fields") || return 1
+
+    reason="the controller has not seen the latest change"
+    [ "$generation" = "$observed" ] || return 1
+
+    target='' target_unready=0 count=0 unready=''
+    while IFS=, read -r pod uid revision started ready deleted; do
+        [ -n "$pod" ] || continue
+        count=$((count + 1))
+        reason="$pod is terminating"
+        [ -z "$deleted" ] || return 1
+        [ "$ready" = True ] || unready="$unready $pod"
+        # An unready pod goes first: no other can stop before it, and the new template may repair it.
+        if [ "$revision" != "$wanted" ] && [ "$target_unready" = 0 ]; then
+            target=$pod target_uid=$uid target_started=$started
+            [ "$ready" = True ] || target_unready=1
+        fi
+    done <<END
+$pods
+END
+    reason="$count pods exist, not $replicas"
+    [ "$count" = "$replicas" ] || return 1
+    reason="not ready:$unready"
+    [ -z "$unready" ] || [ "$unready" = " $target" ] || return 1
+    reason="a pod has not been ready for minReadySeconds"
+    [ $((${available:-0} + target_unready)) -ge "$replicas" ]
+}
+
+evict() {
+    # A container that has not started has no endpoint to ask, and the quorum does not rest on it.
+    if [ "$target_started" = true ]; then
+        if [ "$target_uid" != "$has_jar" ]; then
+            reason="cannot copy $jar to $target"
+            kubectl exec -i "$target" -c "$name" -- sh -c 'cat > /tmp/lockstep.jar' <"$jar" || return 1
+            has_jar=$target_uid
+        fi
+        reason="lockstep does not report $target as safe to stop"
+        kubectl exec "$target" -c "$name" -- java -Xmx128m -jar /tmp/lockstep.jar \
+            "$@" status --safe-to-stop "$target" >/dev/null || return 1
+    fi
+    reason="the eviction of $target was refused"
+    kubectl create --raw "/api/v1/namespaces/$namespace/pods/$target/eviction" -f - >/dev/null <<END
+{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "$target"},
+ "deleteOptions": {"preconditions": {"uid": "$target_uid"}}}
+END
+}
+
+has_jar='' shown='' left=$attempts
+while [ "$left" -gt 0 ]; do
+    if choose; then
+        if [ -z "$target" ]; then
+            echo "All $replicas pods are ready at revision $wanted."
+            exit 0
+        elif evict "$@"; then
+            echo "Evicted $target."
+            left=$attempts
+            continue
+        fi
+    fi
+    [ "$reason" = "$shown" ] || echo "Waiting: $reason." >&2
+    shown=$reason
+    left=$((left - 1))
+    sleep 5
+done
+echo "The rollout is incomplete: $reason. The other pods keep running." \
+    "Remove the cause, or apply the previous template, and run this script again." >&2
+exit 1

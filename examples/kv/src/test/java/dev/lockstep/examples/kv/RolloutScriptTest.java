@@ -1,0 +1,151 @@
+package dev.lockstep.examples.kv;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the Kubernetes rollout script against a fake {@code kubectl}. */
+@DisabledOnOs(OS.WINDOWS)
+class RolloutScriptTest {
+    private static final Path SCRIPT = Path.of("../../deploy/kubernetes/rollout.sh");
+    private static final String READY = "true,True,";
+    private static final String UNREADY = "true,False,";
+    private static final String CRASHED = "false,False,";
+
+    @TempDir private Path directory;
+
+    @BeforeEach
+    void threeReadyPodsAreOutdated() throws IOException {
+        Files.createDirectory(directory.resolve("bin"));
+        Files.createDirectory(directory.resolve("pods"));
+        install("kubectl", Files.readString(Path.of("src/test/resources/fake-kubectl.sh")));
+        install("sleep", "#!/bin/sh");
+        write("lockstep.jar", "jar");
+        write("set", "prod,OnDelete,2,2,new,3,3");
+        write("replacement", "new," + READY);
+        Files.createFile(directory.resolve("log"));
+        for (String pod : List.of("kv-0", "kv-1", "kv-2")) {
+            pod(pod, "old," + READY);
+        }
+    }
+
+    @Test
+    void checksAndEvictsEachPodOnce() throws Exception {
+        run(0, "All 3 pods are ready at revision new");
+        run(0, "All 3 pods are ready at revision new");
+        assertThat(log())
+                .isEqualTo("check kv-2,evict kv-2,check kv-1,evict kv-1,check kv-0,evict kv-0");
+    }
+
+    @Test
+    void stopsNoPodWhileAnotherIsDown() throws Exception {
+        pod("kv-0", "new," + CRASHED);
+        refuses("not ready: kv-0");
+        pod("kv-0", "new," + READY + "deletion-time");
+        refuses("kv-0 is terminating");
+        Files.delete(directory.resolve("pods/kv-0"));
+        refuses("2 pods exist, not 3");
+        pod("kv-0", "old," + UNREADY);
+        pod("kv-1", "old," + UNREADY);
+        refuses("not ready: kv-0 kv-1");
+    }
+
+    @Test
+    void replacesACrashedOutdatedPodFirst() throws Exception {
+        pod("kv-0", "old," + CRASHED);
+        run(0, "All 3 pods");
+        assertThat(log()).isEqualTo("evict kv-0,check kv-2,evict kv-2,check kv-1,evict kv-1");
+    }
+
+    @Test
+    void brokenTemplateStopsOnePodAndCanBeRolledBack() throws Exception {
+        write("replacement", "new," + CRASHED);
+        run(1, "not ready: kv-2");
+        assertThat(log()).isEqualTo("check kv-2,evict kv-2");
+
+        write("set", "prod,OnDelete,3,3,old,3,3");
+        write("replacement", "old," + READY);
+        pod("kv-2", "new," + CRASHED);
+        run(0, "All 3 pods are ready at revision old");
+        assertThat(log()).isEqualTo("check kv-2,evict kv-2,evict kv-2");
+    }
+
+    @Test
+    void keepsAPodThatTheQuorumNeedsWhateverItsReadiness() throws Exception {
+        write("unsafe", "");
+        refuses("does not report kv-2 as safe to stop");
+        pod("kv-1", "old," + UNREADY);
+        refuses("does not report kv-1 as safe to stop");
+    }
+
+    @Test
+    void needsTheDisruptionBudget() throws Exception {
+        write("refuse", "");
+        refuses("the eviction of kv-2 was refused");
+        Files.move(directory.resolve("refuse"), directory.resolve("no-budget"));
+        refuses("disruption budget");
+    }
+
+    @Test
+    void waitsForTheController() throws Exception {
+        write("set", "prod,OnDelete,2,1,old,3,3");
+        refuses("has not seen the latest change");
+        write("set", "prod,OnDelete,2,2,new,3,2");
+        refuses("minReadySeconds");
+    }
+
+    @Test
+    void refusesARollingUpdate() throws Exception {
+        write("set", "prod,RollingUpdate,2,2,new,3,3");
+        refuses("Change it to OnDelete");
+    }
+
+    private void refuses(String reason) throws Exception {
+        run(1, reason);
+        assertThat(log()).doesNotContain("evict", "unexpected");
+    }
+
+    private void run(int exitCode, String message) throws Exception {
+        Path output = directory.resolve("output");
+        ProcessBuilder builder =
+                new ProcessBuilder(SCRIPT.toAbsolutePath().toString(), "lockstep.jar")
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(output.toFile());
+        builder.environment().put("PATH", directory.resolve("bin") + ":" + System.getenv("PATH"));
+        builder.environment().put("ATTEMPTS", "2");
+        Process process = builder.start();
+        try {
+            assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
+        } finally {
+            process.destroyForcibly();
+        }
+        assertThat(Files.readString(output)).contains(message);
+        assertThat(process.exitValue()).isEqualTo(exitCode);
+    }
+
+    private String log() throws IOException {
+        return String.join(",", Files.readAllLines(directory.resolve("log")));
+    }
+
+    private void pod(String name, String fields) throws IOException {
+        write("pods/" + name, name + ",uid-" + name + "," + fields);
+    }
+
+    private void install(String command, String script) throws IOException {
+        assertThat(write("bin/" + command, script).toFile().setExecutable(true)).isTrue();
+    }
+
+    private Path write(String file, String line) throws IOException {
+        return Files.writeString(directory.resolve(file), line + "\n");
+    }
+}

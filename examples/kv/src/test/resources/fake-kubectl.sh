@@ -1,0 +1,27 @@
+#!/bin/sh
+# The kubectl of RolloutScriptTest. Its state is in the working directory:
+#   set           the StatefulSet's fields, as the script requests them
+#   pods/NAME     a pod's fields
+#   replacement   the fields, after the name and UID, of a pod that replaces an evicted one
+#   unsafe, refuse, no-budget   if present, fail the safety check, the eviction or the budget's lookup
+#   log           receives the checks and evictions
+case "$*" in
+"get statefulset kv "*) cat set ;;
+"get poddisruptionbudget kv") [ ! -e no-budget ] ;;
+"get pods -l app.kubernetes.io/name=lockstep-kv "*) cat pods/* ;;
+"exec -i "*) cat >"$3.jar" ;;
+"exec $2 "*" status --safe-to-stop $2")
+    echo "check $2" >>log
+    [ -s "$2.jar" ] && [ ! -e unsafe ]
+    ;;
+"create --raw /api/v1/namespaces/prod/pods/"*"/eviction -f -")
+    pod=$(basename "$(dirname "$3")")
+    grep -q "\"uid\": \"uid-$pod\"" && [ ! -e refuse ] || exit 1
+    echo "evict $pod" >>log
+    echo "$pod,new-uid-$pod,$(cat replacement)" >"pods/$pod"
+    ;;
+*)
+    echo "unexpected $*" >>log
+    exit 1
+    ;;
+esac
