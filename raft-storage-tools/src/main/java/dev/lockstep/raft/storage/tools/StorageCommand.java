@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import java.io.BufferedReader;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -81,11 +82,29 @@ final class StorageCommand {
     }
 
     @Command(
-            description =
-                    "Checks every block, batch, record and snapshot, and reports the "
-                            + "effect of any corruption.")
-    int verify(@Parameters(paramLabel = "DIRECTORY") Path directory) throws IOException {
-        try (DataDirectory opened = DataDirectory.shared(directory)) {
+            description = {
+                "Checks a data directory, a backup file or a backup set. Changes nothing.",
+                "Reads every block, batch, record and snapshot, and reports the effect of any"
+                        + " corruption."
+            })
+    int verify(
+            @Parameters(
+                            paramLabel = "PATH",
+                            description =
+                                    "A data directory, a backup file, or the directory or manifest"
+                                            + " of a backup set.")
+                    Path path)
+            throws IOException {
+        if (VerifyBackupCommand.accepts(path)) {
+            return new VerifyBackupCommand(terminal()).run(path) ? DONE : DAMAGED;
+        }
+        if (!Files.isDirectory(path)) {
+            throw new RefusedException(
+                    path
+                            + " does not exist, or is not a file or directory. Name a backup, a"
+                            + " backup set, or the data directory of a stopped host.");
+        }
+        try (DataDirectory opened = DataDirectory.shared(path)) {
             return new VerifyCommand(opened, terminal()).run() ? DONE : DAMAGED;
         }
     }

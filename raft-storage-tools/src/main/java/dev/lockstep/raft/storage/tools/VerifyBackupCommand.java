@@ -1,0 +1,116 @@
+package dev.lockstep.raft.storage.tools;
+
+import dev.lockstep.raft.runtime.backup.BackupHeader;
+import dev.lockstep.raft.runtime.backup.BackupManifest;
+import dev.lockstep.raft.runtime.backup.BackupReader;
+import dev.lockstep.raft.storage.StorageInspection;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Checks a backup file or a backup set as a restore does. Streams each file and writes nothing. */
+final class VerifyBackupCommand {
+    private final Terminal terminal;
+    private final List<BackupReader> intact = new ArrayList<>();
+    private int problems;
+
+    VerifyBackupCommand(Terminal terminal) {
+        this.terminal = terminal;
+    }
+
+    /** Returns whether a path names backups. A data directory may hold some, and still is none. */
+    static boolean accepts(Path path) throws IOException {
+        if (!Files.isDirectory(path)) {
+            return Files.isRegularFile(path);
+        }
+        return (BackupManifest.existsIn(path) || !BackupManifest.backupsIn(path).isEmpty())
+                && !Files.exists(path.resolve("identity"))
+                && StorageInspection.segments(OverlayDisk.of(path)).isEmpty();
+    }
+
+    /**
+     * Prints the report and returns whether everything is intact and complete.
+     *
+     * @param path a backup file, a manifest, or the directory of a set
+     * @throws RefusedException if a file cannot be opened, which says nothing about its contents
+     */
+    boolean run(Path path) throws IOException {
+        if (Files.isDirectory(path)) {
+            checkSet(path);
+        } else if (path.endsWith(BackupManifest.FILE)) {
+            checkSet(Objects.requireNonNull(path.toAbsolutePath().getParent()));
+        } else {
+            checkFile(path);
+        }
+        terminal.print(problems == 0 ? "no damage found" : "problems found: " + problems);
+        return problems == 0;
+    }
+
+    private void checkSet(Path directory) throws IOException {
+        for (Path file : BackupManifest.backupsIn(directory)) {
+            checkFile(file);
+        }
+        if (!BackupManifest.existsIn(directory)) {
+            terminal.print(
+                    "Warning: %s has no manifest. Check that no group is missing above.",
+                    directory);
+            return;
+        }
+        BackupManifest manifest;
+        try {
+            manifest = BackupManifest.readFrom(directory);
+        } catch (IOException e) {
+            failed(e);
+            return;
+        }
+        manifest.warnings().forEach(each -> terminal.print("Warning from the backup: %s.", each));
+        for (String each : manifest.problems(intact)) {
+            problem(directory + " is not a complete backup set: " + each);
+        }
+        terminal.print("checked the manifest of %d groups", manifest.groups().size());
+    }
+
+    private void checkFile(Path file) throws RefusedException {
+        BackupReader backup;
+        try {
+            backup = BackupReader.open(file);
+        } catch (IOException e) {
+            failed(e);
+            return;
+        }
+        intact.add(backup);
+        BackupHeader header = backup.header();
+        terminal.print(
+                "%s: group '%s' of cluster %s up to entry %s, taken on %s at %s, %d bytes"
+                        + " uncompressed",
+                file,
+                header.group(),
+                header.cluster(),
+                header.last(),
+                header.node(),
+                Instant.ofEpochMilli(header.createdMillis()),
+                backup.bytes());
+    }
+
+    private void failed(IOException cause) throws RefusedException {
+        if (cause instanceof FileSystemException) {
+            throw new RefusedException(
+                    "cannot open a file ("
+                            + cause
+                            + "), so the backup was not verified. Check that the file exists and"
+                            + " that you may read it.");
+        }
+        problem(cause.getMessage());
+    }
+
+    private void problem(@Nullable String what) {
+        problems++;
+        terminal.print("%s", what);
+    }
+}
