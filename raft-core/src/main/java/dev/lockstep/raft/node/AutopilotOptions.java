@@ -71,7 +71,8 @@ public final class AutopilotOptions {
 
     /**
      * Lets a dead voter be demoted when there is no standby, provided that this many voters remain.
-     * By default, a group never shrinks.
+     * A group with fewer voters promotes its standbys. By default, a group neither shrinks nor
+     * grows.
      *
      * @throws IllegalArgumentException if {@code voters} is less than 3
      */

@@ -129,7 +129,16 @@ public final class AutopilotPolicy {
                 }
             }
         }
-        return null;
+        return grow(members);
+    }
+
+    /** A joining learner counts as a voter: it will become one, or be replaced if it dies. */
+    private MembershipChange.@Nullable Builder grow(Membership members) {
+        if (!rules.isBelowMinimum(members.voters().size() + members.joining().size())) {
+            return null;
+        }
+        NodeId standby = mostStableStandby(members);
+        return standby == null ? null : MembershipChange.builder().promote(standby.value());
     }
 
     private MembershipChange.@Nullable Builder repair(ReplicaId member, Membership members) {

@@ -7,11 +7,15 @@ import java.util.List;
 /**
  * The settings of the autopilot, validated by {@code AutopilotOptions}.
  *
- * @param minVoters {@link Integer#MAX_VALUE} if a group never shrinks
+ * @param minVoters {@link Integer#MAX_VALUE} if a group neither shrinks nor grows
  */
 public record AutopilotRules(
         Duration deadAfter,
         Duration stableAfter,
         int minVoters,
         List<NodeId> standbys,
-        List<NodeId> neverPromote) {}
+        List<NodeId> neverPromote) {
+    boolean isBelowMinimum(int voters) {
+        return minVoters != Integer.MAX_VALUE && voters < minVoters;
+    }
+}

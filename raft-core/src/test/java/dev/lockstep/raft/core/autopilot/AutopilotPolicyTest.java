@@ -115,6 +115,28 @@ class AutopilotPolicyTest {
     }
 
     @Test
+    void groupBelowTheMinimumPromotesOnlyAStableStandby() {
+        members = new Membership(List.of(LEADER, FOLLOWER), List.of(), List.of(STANDBY, REMOTE));
+        lagging = Set.of(STANDBY);
+        assertThat(run(20)).isEmpty();
+        lagging = Set.of();
+        assertThat(run(4))
+                .containsExactly(MembershipChange.builder().promote("d").expecting(7).build());
+    }
+
+    @Test
+    void joiningLearnerCountsTowardsTheMinimum() {
+        members =
+                new Membership(
+                        List.of(LEADER, FOLLOWER),
+                        List.of(),
+                        List.of(DEAD, STANDBY),
+                        List.of(DEAD));
+        silent = Set.of();
+        assertThat(run(20)).isEmpty();
+    }
+
+    @Test
     void deadWitnessIsKept() {
         members = new Membership(List.of(LEADER, FOLLOWER, WITNESS), List.of(), List.of(STANDBY));
         assertThat(run(20)).isEmpty();

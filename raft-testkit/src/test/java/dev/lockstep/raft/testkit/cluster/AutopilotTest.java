@@ -285,6 +285,37 @@ class AutopilotTest {
         assertMembers("n1 n2 n3", "n4");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void standbyTakesTheVoteOfARemovedVoter(boolean quiescent) throws IOException {
+        autopilot = autopilot.withMinVoters(3);
+        start(quiescent);
+        assertMembers("n1 n2 n3", "n4");
+        remove("n3");
+        kill("n3");
+        pass(8);
+        assertMembers("n1 n2 n4", "");
+        kill("n2");
+        var read = hosts.get("n1").group("g0").awaitReady();
+        pass(5);
+        assertThat(read).isCompleted();
+    }
+
+    @Test
+    void groupDoesNotGrowWithoutAMinimum() throws IOException {
+        start(false);
+        remove("n3");
+        pass(30);
+        assertMembers("n1 n2", "n4");
+    }
+
+    private void remove(String node) {
+        MembershipChange change = MembershipChange.builder().remove(node).build();
+        var removal = hosts.get("n1").group("g0").changeMembers(change);
+        pass(2);
+        assertThat(removal).isCompleted();
+    }
+
     @Test
     void nothingHappensByDefault() throws IOException {
         autopilot = null;
