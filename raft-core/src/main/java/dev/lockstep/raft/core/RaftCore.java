@@ -225,6 +225,14 @@ public final class RaftCore {
         long applied = state.commits.applied();
         boolean lacksState = applied < state.log.base().index() || state.corrupt.exist();
         readiness().update(applied, state.commits.committed(), state.log.lastIndex(), lacksState);
+        boolean full = state.disk.isFull();
+        state.health.fullDiskLag.update(
+                full, applied, full && state.log.termAt(applied) != state.terms.current());
+    }
+
+    /** Returns whether a full disk has left this replica without entries that reads need. */
+    public boolean lagsForFullDisk() {
+        return state.health.fullDiskLag.isLagging();
     }
 
     /** Returns the readiness estimate, to which the host reports opening and closing. */

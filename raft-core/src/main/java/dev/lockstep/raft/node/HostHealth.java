@@ -12,8 +12,8 @@ import java.util.List;
  * @param notReady the reasons not to send requests to this host; empty if there are none. A host is
  *     not ready if a group has no known leader, a fault, a large apply backlog or a stalled state
  *     machine; if a shared loop is blocked; if the disk has failed; or while the host is closing
- *     (it stays live so that it can finish). A full disk does not count, because the host still
- *     forwards proposals to a leader that has space
+ *     (it stays live so that it can finish). A full disk counts only for a group that lacks entries
+ *     because of it, and so cannot serve linearizable reads
  * @param pending the sorted names of the {@linkplain RaftGroup#isPending pending} groups, which do
  *     not count against readiness
  */

@@ -178,6 +178,9 @@ public final class HostInspector {
         if (roleView.leader() == null) {
             return "knows no leader";
         }
+        if (view.lagsForFullDisk()) {
+            return "cannot serve reads: a full disk has left it without the latest entries";
+        }
         if (ApplyLoops.isStuck(group.applyQueue())) {
             return "has a state machine that is stuck or very slow";
         }

@@ -244,6 +244,7 @@ public final class Follower extends RoleState {
         if (message instanceof AppendEntries append) {
             hear(from);
             state.health.readiness.leaderCommitted(append.commit(), state.log.lastIndex());
+            state.health.fullDiskLag.committed(append.commit());
             appends.onAppendEntries(from, append);
         } else if (message instanceof Heartbeat heartbeat) {
             onHeartbeat(from, heartbeat);
@@ -251,6 +252,7 @@ public final class Follower extends RoleState {
             onRequestSleep(from, request);
         } else if (message instanceof InstallSnapshot offer) {
             hear(from);
+            state.health.fullDiskLag.committed(offer.position().index());
             if (!appends.onInstallSnapshot(from, offer)) {
                 state.snapshotFetcher.onOffer(from, offer);
             }
@@ -457,6 +459,7 @@ public final class Follower extends RoleState {
             state.outbox.add(new Effect.ReadRefused(reply.id()));
             return;
         }
+        state.health.fullDiskLag.committed(reply.index());
         // The read index is committed; adopting it avoids waiting for the next heartbeat.
         appends.commitTo(reply.index());
         state.outbox.add(new Effect.ReadReady(reply.id(), reply.index()));

@@ -30,6 +30,8 @@ public final class Health {
     /** Adds to the stall reported to the leader, but never makes a leader hand over. */
     public final Readiness readiness;
 
+    public final FullDiskLag fullDiskLag = new FullDiskLag();
+
     public final ElectionBackoff elections;
 
     private final Environment env;

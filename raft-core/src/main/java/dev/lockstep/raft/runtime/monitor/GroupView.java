@@ -29,6 +29,7 @@ public final class GroupView {
     private volatile long appliedIndex;
     private volatile boolean runsOnWitness;
     private volatile @Nullable Fault diskFull;
+    private volatile boolean lagsForFullDisk;
     private volatile @Nullable Fault lastFault;
     private volatile long uncommittedBytes;
     private volatile long unappliedBytes;
@@ -84,6 +85,11 @@ public final class GroupView {
 
     public @Nullable Fault diskFull() {
         return diskFull;
+    }
+
+    /** Returns whether a full disk has left the replica without entries that reads need. */
+    public boolean lagsForFullDisk() {
+        return lagsForFullDisk;
     }
 
     /** Returns the most recent fault, even if it has cleared. */
@@ -153,6 +159,10 @@ public final class GroupView {
         }
         if (pendingProposals != unfinished) {
             pendingProposals = unfinished;
+        }
+        boolean lags = core.lagsForFullDisk();
+        if (lagsForFullDisk != lags) {
+            lagsForFullDisk = lags;
         }
         long snapshot = core.snapshotIndex();
         if (snapshotIndex != snapshot) {
