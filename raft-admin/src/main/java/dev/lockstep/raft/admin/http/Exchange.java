@@ -4,9 +4,10 @@ import dev.lockstep.raft.model.LogText;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpContent;
 import io.netty.handler.codec.http.HttpContent;
@@ -53,9 +54,13 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     private final ByteArrayOutputStream body = new ByteArrayOutputStream();
     private @Nullable HttpRequest head;
     private @Nullable Future<?> deadline;
+    private long declaredBytes;
     private long bodyBytes;
     private boolean received;
     private boolean responded;
+
+    /** Whether the response is out, and only the rest of an oversized body is awaited. */
+    private boolean discarding;
 
     /** Describes an authenticated POST; null for other requests. */
     private volatile @Nullable String audited;
@@ -75,9 +80,15 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         var unused = channel.close();
     }
 
+    /** Frees the socket for another connection. */
+    void evict() {
+        disconnect();
+        TlsAlertLinger.cutShort(channel);
+    }
+
     /** Limits the wait for a request that has not arrived yet, because the server is closing. */
     void expectRequestWithin(Duration limit) {
-        if (!received) {
+        if (!received || discarding) {
             setDeadline(limit, this::disconnect);
         }
     }
@@ -97,6 +108,17 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
     public void handlerAdded(ChannelHandlerContext context) {
         setDeadline(shared.timeouts().request(), this::disconnect);
         channel.closeFuture().addListener(closed -> cancelDeadline());
+    }
+
+    /**
+     * A client may close its sending side after a complete request, and still read the response.
+     */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent && (!received || discarding)) {
+            disconnect();
+        }
+        context.fireUserEventTriggered(event);
     }
 
     @Override
@@ -120,7 +142,8 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         }
         if (part instanceof HttpRequest request) {
             head = request;
-            if (HttpUtil.is100ContinueExpected(request)) {
+            declaredBytes = HttpUtil.getContentLength(request, 0L);
+            if (HttpUtil.is100ContinueExpected(request) && !isOversized()) {
                 var unused =
                         channel.writeAndFlush(
                                 new DefaultFullHttpResponse(
@@ -128,17 +151,19 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
             }
         }
         if (part instanceof HttpContent content) {
-            // Excess is read and dropped: closing now would reset the connection and lose the
-            // error.
             bodyBytes += content.content().readableBytes();
-            if (bodyBytes <= MAX_BODY_BYTES) {
+            if (!isOversized()) {
                 body.writeBytes(ByteBufUtil.getBytes(content.content()));
             }
         }
-        if (part instanceof LastHttpContent && head != null) {
+        if ((part instanceof LastHttpContent || isOversized()) && head != null) {
             received = true;
             route(head);
         }
+    }
+
+    private boolean isOversized() {
+        return Math.max(declaredBytes, bodyBytes) > MAX_BODY_BYTES;
     }
 
     private void route(HttpRequest http) {
@@ -189,7 +214,7 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
             return Response.refusal(
                     505, "BAD_REQUEST", "use HTTP/1.1, which can detect a truncated download");
         }
-        if (bodyBytes > MAX_BODY_BYTES) {
+        if (isOversized()) {
             return Response.refusal(
                     413, "BAD_REQUEST", "the body must be at most " + MAX_BODY_BYTES + " bytes");
         }
@@ -281,7 +306,28 @@ final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
                     channel.write(new DefaultHttpContent(Unpooled.wrappedBuffer(response.bytes)));
         }
         channel.writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
-                .addListener(ChannelFutureListener.CLOSE);
+                .addListener(
+                        written -> {
+                            if (written.isSuccess() && isOversized()) {
+                                discardRestOfBody();
+                            } else {
+                                disconnect();
+                            }
+                        });
+    }
+
+    /**
+     * Closes only the output: a close with unread input resets the connection and loses the error.
+     */
+    private void discardRestOfBody() {
+        if (!(channel instanceof DuplexChannel socket) || socket.isInputShutdown()) {
+            disconnect();
+            return;
+        }
+        discarding = true;
+        setDeadline(shared.timeouts().request(), this::disconnect);
+        SslHandler ssl = channel.pipeline().get(SslHandler.class);
+        var unused = ssl == null ? socket.shutdownOutput() : ssl.closeOutbound();
     }
 
     private void audit(Response response) {

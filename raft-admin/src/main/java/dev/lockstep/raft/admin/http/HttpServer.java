@@ -119,6 +119,7 @@ public final class HttpServer implements AutoCloseable {
                         .group(loop)
                         .channel(SocketBackend.serverChannel())
                         .option(ChannelOption.SO_REUSEADDR, true)
+                        .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                         .childHandler(
                                 new ChannelInitializer<Channel>() {
                                     @Override
@@ -150,7 +151,7 @@ public final class HttpServer implements AutoCloseable {
                             .findFirst()
                             .orElse(open.iterator().next());
             open.remove(oldest);
-            oldest.disconnect();
+            oldest.evict();
         }
         Exchange exchange = new Exchange(shared, channel);
         open.add(exchange);
@@ -159,7 +160,7 @@ public final class HttpServer implements AutoCloseable {
         if (tls != null) {
             SslHandler handler = tls.handler(channel, tlsWork);
             handler.engine().setWantClientAuth(true); // probes have no certificate
-            channel.pipeline().addLast(handler);
+            channel.pipeline().addLast(new TlsAlertLinger(handler.handshakeFuture()), handler);
         }
         channel.pipeline()
                 .addLast(

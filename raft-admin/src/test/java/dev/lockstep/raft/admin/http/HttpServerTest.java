@@ -110,6 +110,46 @@ class HttpServerTest {
     }
 
     @Test
+    void oversizedBodyIsRefusedBeforeItEnds() throws IOException {
+        start();
+        String headers = TOKEN + JSON + "Content-Length: 99999999999\r\n";
+        String chunked = request("POST /change", TOKEN + JSON + "Transfer-Encoding: chunked\r\n");
+        assertThat(
+                        List.of(
+                                call("POST /change", headers),
+                                call("POST /change", headers + "Expect: 100-continue\r\n"),
+                                read(send(chunked + "fffff\r\n" + " ".repeat(70_000)))))
+                .allMatch(response -> response.startsWith("HTTP/1.1 413"));
+        assertThat(changes).hasValue(0);
+    }
+
+    @Test
+    void clientThatSendsAWholeOversizedBodyStillReadsTheRefusal() throws IOException {
+        start();
+        Socket socket =
+                send(request("POST /change", TOKEN + JSON + "Content-Length: 16000000\r\n"));
+        socket.getOutputStream().write(new byte[16_000_000]);
+        assertThat(read(socket)).startsWith("HTTP/1.1 413");
+    }
+
+    @Test
+    void halfClosedConnectionIsAnsweredOnlyIfItsRequestIsComplete() throws IOException {
+        start();
+        Socket complete = send(request("POST /change", TOKEN + JSON));
+        complete.shutdownOutput();
+        await().until(() -> changes.get() == 1);
+        Socket truncated =
+                send(request("POST /change", TOKEN + JSON + "Content-Length: 9\r\n") + "{}");
+        truncated.shutdownOutput();
+        assertThat(read(truncated)).isEmpty();
+
+        result.complete(Response.json(200, Map.of()));
+
+        assertThat(read(complete)).startsWith("HTTP/1.1 200");
+        assertThat(changes).hasValue(1);
+    }
+
+    @Test
     void closeAnswersAcceptedRequestsAfterReleasingThePort() throws IOException {
         start();
         Socket late = send("GET /live");
