@@ -12,7 +12,10 @@ import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +34,10 @@ final class AdminClient {
 
     /** How an endpoint of any release begins its response to a path that it does not know. */
     private static final String UNKNOWN_ROUTE = "not found; use /live";
+
+    /** The TLS alerts that refuse a client certificate. The JDK reports them only as text. */
+    private static final Pattern CERTIFICATE_ALERT =
+            Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca|access_denied)");
 
     /** Consumes a response body, whose length is -1 if it is unknown. */
     interface BodyReader<T> {
@@ -68,7 +75,7 @@ final class AdminClient {
             checkStatus(http);
             return parse(http.getInputStream(), type);
         } catch (IOException e) {
-            throw unreachable(endpoint, e);
+            throw notDone(endpoint, e);
         } finally {
             http.disconnect();
         }
@@ -79,7 +86,7 @@ final class AdminClient {
         try {
             return post(endpoint, path, request, (body, length) -> parse(body, type));
         } catch (IOException e) {
-            throw unreachable(endpoint, e);
+            throw notDone(endpoint, e);
         }
     }
 
@@ -141,7 +148,7 @@ final class AdminClient {
             http.connect();
             return http;
         } catch (IOException e) {
-            throw unreachable(endpoint, e);
+            throw notDone(endpoint, e);
         }
     }
 
@@ -200,7 +207,19 @@ final class AdminClient {
         }
     }
 
-    private static CommandException unreachable(URI endpoint, IOException e) {
+    /** Classifies the failure of a request that had no effect. */
+    static CommandException notDone(URI endpoint, IOException e) {
+        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+            Matcher alert = CERTIFICATE_ALERT.matcher(String.valueOf(cause.getMessage()));
+            if (cause instanceof SSLException && alert.find()) {
+                return new CommandException(
+                        Exit.UNAUTHORIZED,
+                        endpoint
+                                + " rejected the client certificate, or needs one ("
+                                + alert.group(1)
+                                + "); use --cert and --key with an unexpired certificate from a CA in its admin.tls.trusted");
+            }
+        }
         return new CommandException(
                 Exit.UNREACHABLE, endpoint + " (" + CommandException.describe(e) + ")", true);
     }
