@@ -109,7 +109,16 @@ record GroupView(GroupDetail detail) {
         return members.learners().contains(node) ? "learner" : "voter";
     }
 
-    private static CommandException unavailable() {
+    private CommandException unavailable() {
+        GroupInfo status = detail.status();
+        if (status.role().equals("FOUNDING")) {
+            return new CommandException(
+                    Exit.REFUSED,
+                    "the group has not started on node "
+                            + status.node()
+                            + ". A new group is pending until every founder has opened it, so finish any rollout; otherwise run 'lockstep status'",
+                    true);
+        }
         return new CommandException(
                 Exit.REFUSED,
                 "there is no leader; run 'lockstep status' and start the voters that are down",
