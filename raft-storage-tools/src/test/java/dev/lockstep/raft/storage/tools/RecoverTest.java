@@ -76,7 +76,7 @@ class RecoverTest {
         assertThat(log.out()).contains("NO_OP").contains("CONFIGURATION");
         assertThat(log.out()).contains(hex("group 'sum' had lost its quorum"));
         assertThatThrownBy(() -> new Cluster("old", "sum").start("n1", at("n1")))
-                .hasMessageContaining("identity");
+                .hasMessageContainingAll("was retired", "Start the host on the new directory");
         assertThat(Tool.run("inspect", at("n1")).err()).contains("audit");
 
         try (Cluster anew = new Cluster("new", "sum", "other")) {

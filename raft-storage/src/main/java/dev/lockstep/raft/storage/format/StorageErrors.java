@@ -97,6 +97,18 @@ public final class StorageErrors {
                                 + "moved away, put them back."));
     }
 
+    public static StorageException retired(Disk disk) {
+        return new StorageException(
+                new Fault(
+                        Fault.Code.WRONG_DIRECTORY,
+                        disk
+                                + " was retired by 'lockstep storage recover', 'cut' or 'rescue', which"
+                                + " copied its data to a new directory and renamed 'identity' to"
+                                + " 'identity.retired'. Nothing was changed. Start the host on the"
+                                + " new directory; the file 'audit' records the command. Do not use"
+                                + " both: two hosts with one history could vote twice."));
+    }
+
     public static StorageException gap(Disk disk, String file, String what) {
         return new StorageException(
                 new Fault(Fault.Code.LOG_GAP, file + " in " + disk + ": " + what + "." + ADVICE));

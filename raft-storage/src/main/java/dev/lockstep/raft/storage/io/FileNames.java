@@ -7,6 +7,9 @@ import java.util.regex.Pattern;
 public final class FileNames {
     public static final String IDENTITY = "identity";
 
+    /** The identity of a directory that the storage tool has replaced with another. */
+    public static final String RETIRED_IDENTITY = "identity.retired";
+
     /** Marks files that are corrupt or hold data of a replica that was reset. */
     public static final String QUARANTINE_PREFIX = "damaged-";
 

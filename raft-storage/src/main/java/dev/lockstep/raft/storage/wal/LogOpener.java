@@ -103,6 +103,9 @@ public final class LogOpener {
         HostIdentity identity = IdentityFile.read(disk);
         boolean isNew = identity == null;
         if (identity == null) {
+            if (files.contains(FileNames.RETIRED_IDENTITY)) {
+                throw StorageErrors.retired(disk);
+            }
             if (!names.isEmpty()) {
                 throw StorageErrors.gap(
                         disk, FileNames.IDENTITY, "it is missing, but " + names.get(0) + " exists");
