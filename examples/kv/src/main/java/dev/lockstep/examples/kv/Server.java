@@ -200,7 +200,7 @@ public final class Server implements Callable<Integer> {
                     KvNode.start(
                             host,
                             applicationVersion(),
-                            founders(host.peers()),
+                            founders(founders, host.node(), host.peers()),
                             redis,
                             http,
                             maxMemoryBytes(),
@@ -262,16 +262,25 @@ public final class Server implements Callable<Integer> {
         return applicationVersion;
     }
 
-    private List<NodeId> founders(List<PeerAddress> addresses) {
-        List<NodeId> known = addresses.stream().map(PeerAddress::node).toList();
+    /** Returns the nodes that bootstrap the group or, on a later node, those to learn it from. */
+    static List<NodeId> founders(List<String> founders, NodeId self, List<PeerAddress> peers) {
+        List<NodeId> known = peers.stream().map(PeerAddress::node).toList();
         if (founders.isEmpty()) {
             return known;
         }
         List<NodeId> named = founders.stream().map(String::trim).map(NodeId::of).toList();
+        List<NodeId> others = known.stream().filter(node -> !node.equals(self)).toList();
+        if (!named.contains(self) && !others.isEmpty()) {
+            // This node never bootstraps, so founders that have left the cluster do not matter.
+            List<NodeId> remaining = named.stream().filter(known::contains).toList();
+            return remaining.isEmpty() ? others : remaining;
+        }
         for (NodeId founder : named) {
             if (!known.contains(founder)) {
                 throw new IllegalArgumentException(
-                        "--founders includes " + founder + ", which is not in --peers");
+                        "--founders includes "
+                                + founder
+                                + ", which is not in --peers; list it there, even if it has left the cluster");
             }
         }
         return named;
