@@ -1,5 +1,6 @@
 package dev.lockstep.raft.admin;
 
+import dev.lockstep.raft.admin.cluster.EndpointUrl;
 import dev.lockstep.raft.admin.http.AccessPolicy;
 import dev.lockstep.raft.admin.http.HttpServer;
 import dev.lockstep.raft.admin.local.ActivityRecorder;
@@ -190,7 +191,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
 
     private String advertisedName(InetAddress bind) throws IOException {
         if (advertise != null) {
-            return advertise.getHost();
+            return Objects.requireNonNull(EndpointUrl.of(advertise)).host();
         }
         if (!bind.isAnyLocalAddress()) {
             return listen.host();
@@ -262,9 +263,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
          */
         public Builder advertise(String address) {
             URI uri = URI.create(address.contains("://") ? address : "//" + address);
-            if (uri.getHost() == null
-                    || uri.getPort() == 0
-                    || uri.getPort() > 65535
+            if (EndpointUrl.of(uri) == null
                     || !address.matches("https?://[^/?#@]+/?|[^/?#@]+:\\d+")) {
                 throw new IllegalArgumentException(
                         "'"

@@ -63,6 +63,13 @@ class AdminServerTest {
     }
 
     @Test
+    void advertisedNameMayContainUnderscores() throws Exception {
+        try (RaftHost host = host(AdminServer.builder().advertise("shop_0:81").build()).start()) {
+            assertThat(host.attributes(NodeId.of("n1"))).containsEntry("admin", "http://shop_0:81");
+        }
+    }
+
+    @Test
     void servesAHostBesideTheApplicationsListenerAndMetrics() throws Exception {
         AdminServer admin = AdminServer.builder().token("secret").build();
         CountDownLatch called = new CountDownLatch(2);

@@ -5,7 +5,9 @@ import dev.lockstep.raft.admin.api.Members;
 import dev.lockstep.raft.admin.api.NodeInfo;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.NettyTransport;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -101,7 +103,18 @@ public final class ClusterSurvey {
         // refuses.
         return endpoint == null
                 ? CompletableFuture.failedFuture(new IOException("its admin endpoint is unknown"))
-                : client.get(endpoint, path + "?for=" + addressee(node) + query, type, timeout);
+                : client.get(
+                        endpoint,
+                        linkedAddress(node),
+                        path + "?for=" + addressee(node) + query,
+                        type,
+                        timeout);
+    }
+
+    private @Nullable InetAddress linkedAddress(String node) {
+        return host.transport() instanceof NettyTransport netty
+                ? netty.connectedAddress(NodeId.of(node))
+                : null;
     }
 
     private CompletableFuture<Survey> survey(NodeReport own) {

@@ -17,6 +17,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObjectAggregator;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,6 +38,7 @@ import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads JSON from other nodes' endpoints. A peer chooses its own URL, so this client sends no
@@ -45,7 +47,12 @@ import javax.net.ssl.SSLParameters;
 public final class PeerClient implements AutoCloseable {
     private static final int MAX_RESPONSE_BYTES = 16 << 20;
     private static final int MAX_LOOKUPS = 64;
+    private static final long FALLBACK_DELAY_MILLIS = 250;
     private static final Gson GSON = new Gson();
+
+    private interface Lookup {
+        InetAddress find(String host) throws IOException;
+    }
 
     private final Callable<SSLContext> trust;
     private final Executor executor;
@@ -86,15 +93,82 @@ public final class PeerClient implements AutoCloseable {
                 : Objects.requireNonNullElse(failure.getMessage(), failure.toString());
     }
 
-    <T> CompletableFuture<T> get(String endpoint, String target, Class<T> type, Duration timeout) {
+    /**
+     * Sends a GET.
+     *
+     * @param linked the IP address of the Raft connection to the peer, if any. It is tried too if
+     *     the endpoint's name fails or is slow, because the JDK caches a name's old address for 30
+     *     seconds after the peer has moved. TLS still verifies the name.
+     */
+    <T> CompletableFuture<T> get(
+            String endpoint,
+            @Nullable InetAddress linked,
+            String target,
+            Class<T> type,
+            Duration timeout) {
+        String url = endpoint.replaceFirst("/$", "") + target;
         CompletableFuture<String> body = new CompletableFuture<>();
+        CompletableFuture<InetAddress> resolved = new CompletableFuture<>();
+        CompletableFuture<String> byName =
+                attempt(
+                        url,
+                        host -> {
+                            InetAddress address = InetAddress.getByName(host);
+                            resolved.complete(address);
+                            return address;
+                        },
+                        body);
+        CompletableFuture<String> byLink =
+                linked == null
+                        ? byName
+                        : byName.exceptionally(failure -> "")
+                                .completeOnTimeout("", FALLBACK_DELAY_MILLIS, TimeUnit.MILLISECONDS)
+                                .thenCompose(
+                                        ignored ->
+                                                body.isDone()
+                                                                || linked.equals(
+                                                                        resolved.getNow(null))
+                                                        ? byName
+                                                        : attempt(
+                                                                url,
+                                                                host -> otherAddress(host, linked),
+                                                                body));
+        // If both fail, the advertised name's failure is the one that an operator can act on.
+        var unused =
+                byLink.exceptionallyCompose(failure -> byName)
+                        .whenComplete(
+                                (json, failure) -> {
+                                    if (failure != null) {
+                                        body.completeExceptionally(failure);
+                                    }
+                                });
+        return body.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
+                .thenApplyAsync(json -> parse(json, type), executor);
+    }
+
+    private static InetAddress otherAddress(String host, InetAddress linked) throws IOException {
+        if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
+            throw new IOException("an advertised IP address cannot be stale");
+        }
+        return linked;
+    }
+
+    /** Starts a request that completes {@code winner} if it succeeds, and ends when that does. */
+    @SuppressWarnings("FutureReturnValueIgnored") // the callbacks cannot fail
+    private CompletableFuture<String> attempt(
+            String url, Lookup lookup, CompletableFuture<String> winner) {
+        CompletableFuture<String> body = new CompletableFuture<>();
+        winner.whenComplete((json, failure) -> body.cancel(false));
         try {
-            lookups.execute(() -> send(endpoint.replaceFirst("/$", "") + target, body));
+            lookups.execute(() -> send(url, lookup, body));
         } catch (RejectedExecutionException e) {
             body.completeExceptionally(new IOException("too many name lookups are pending", e));
         }
-        return body.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .thenApplyAsync(json -> parse(json, type), executor);
+        return body.thenApply(
+                json -> {
+                    winner.complete(json);
+                    return json;
+                });
     }
 
     private static <T> T parse(String json, Class<T> type) {
@@ -107,18 +181,17 @@ public final class PeerClient implements AutoCloseable {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // every failure completes the body
-    private void send(String url, CompletableFuture<String> body) {
+    private void send(String url, Lookup lookup, CompletableFuture<String> body) {
         try {
             URI uri = new URI(url);
             boolean secure = "https".equals(uri.getScheme());
-            if (uri.getHost() == null
-                    || uri.getUserInfo() != null
-                    || !(secure || "http".equals(uri.getScheme()))) {
+            EndpointUrl peer = EndpointUrl.of(uri);
+            if (peer == null || !(secure || "http".equals(uri.getScheme()))) {
                 throw new IOException("its admin endpoint is not a plain http or https URL");
             }
-            int port = uri.getPort() >= 0 ? uri.getPort() : secure ? 443 : 80;
-            InetAddress address = InetAddress.getByName(uri.getHost());
-            SSLEngine engine = secure ? engine(uri.getHost(), port) : null;
+            int port = peer.port() >= 0 ? peer.port() : secure ? 443 : 80;
+            InetAddress address = lookup.find(peer.host());
+            SSLEngine engine = secure ? engine(peer.host(), port) : null;
             ChannelFuture connect =
                     new Bootstrap()
                             .group(loop)

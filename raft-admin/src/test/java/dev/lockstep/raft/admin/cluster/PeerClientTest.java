@@ -8,11 +8,14 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -56,6 +59,52 @@ class PeerClientTest {
         assertThat(failure(Duration.ofMillis(50)).join()).contains("did not respond in time");
     }
 
+    @Test
+    void peerIsReachedAtItsRaftAddressIfItsNameLeadsElsewhere() throws IOException {
+        try (ServerSocket moved = listenOnSecondLoopback(peer.getLocalPort())) {
+            // The old address accepts the connection and stays silent.
+            assertAnswers(moved);
+            peer.close();
+            assertAnswers(moved);
+        }
+    }
+
+    private static ServerSocket listenOnSecondLoopback(int port) {
+        try {
+            return new ServerSocket(port, 5, InetAddress.getByName("127.0.0.2"));
+        } catch (IOException e) {
+            return Assumptions.abort("127.0.0.2 is not available: " + e);
+        }
+    }
+
+    private void assertAnswers(ServerSocket moved) throws IOException {
+        moved.setSoTimeout(30_000);
+        var response =
+                client.get(
+                        "http://localhost:" + moved.getLocalPort(),
+                        moved.getInetAddress(),
+                        "/report?for=a",
+                        Map.class,
+                        Duration.ofSeconds(30));
+        try (Socket socket = moved.accept()) {
+            socket.getOutputStream()
+                    .write(
+                            "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"
+                                    .getBytes(StandardCharsets.UTF_8));
+            assertThat(response.join().size()).isZero();
+        }
+    }
+
+    @Test
+    void hostNameMayContainUnderscores() {
+        assertThat(EndpointUrl.of(URI.create("http://shop_0:81/a")))
+                .isEqualTo(new EndpointUrl("shop_0", 81));
+        assertThat(EndpointUrl.of(URI.create("http://shop_0")))
+                .isEqualTo(new EndpointUrl("shop_0", -1));
+        assertThat(EndpointUrl.of(URI.create("http://user@shop_0:81"))).isNull();
+        assertThat(EndpointUrl.of(URI.create("http://shop_0:65536"))).isNull();
+    }
+
     private String failureFor(String response) throws IOException {
         CompletableFuture<String> failure = failure(Duration.ofSeconds(30));
         try (Socket socket = peer.accept()) {
@@ -77,6 +126,7 @@ class PeerClientTest {
     private CompletableFuture<String> failure(Duration timeout) {
         return client.get(
                         "http://127.0.0.1:" + peer.getLocalPort(),
+                        null,
                         "/report?for=a",
                         NodeReport.class,
                         timeout)

@@ -17,6 +17,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
@@ -253,6 +254,15 @@ public final class NettyTransport implements Transport {
             throw new IllegalStateException("this transport has no TLS or is not started");
         }
         return tls;
+    }
+
+    /**
+     * Returns the IP address at which a peer is now connected, or null if it is not. Does not
+     * block.
+     */
+    public @Nullable InetAddress connectedAddress(NodeId peer) {
+        TransportRuntime running = runtime;
+        return running == null ? null : running.connectedAddress(peer);
     }
 
     /** Returns the current counter values. */

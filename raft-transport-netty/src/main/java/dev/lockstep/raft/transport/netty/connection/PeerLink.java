@@ -18,6 +18,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ConnectTimeoutException;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.List;
@@ -33,7 +34,8 @@ import org.slf4j.Logger;
 
 /**
  * Maintains the outbound connection to one peer: resolves its address, dials it and reconnects with
- * backoff. Confined to the event loop, except for {@link #send}, {@link #delay} and the lookups.
+ * backoff. Confined to the event loop, except for {@link #send}, {@link #delay}, {@link
+ * #connectedAddress} and the lookups.
  */
 final class PeerLink implements OutboundConnection.Listener {
     private static final Logger LOG = TransportLog.LOG;
@@ -64,7 +66,7 @@ final class PeerLink implements OutboundConnection.Listener {
     private @Nullable InetSocketAddress dialledAt;
 
     /** The address of the last successful handshake, used when a lookup fails or times out. */
-    private @Nullable KnownAddress lastKnown;
+    private volatile @Nullable KnownAddress lastKnown;
 
     private long establishedNanos;
     private long backoffNanos;
@@ -126,6 +128,11 @@ final class PeerLink implements OutboundConnection.Listener {
         if (to != null) {
             to.flush();
         }
+    }
+
+    @Nullable InetAddress connectedAddress() {
+        KnownAddress known = lastKnown;
+        return queue == null || known == null ? null : known.at().getAddress();
     }
 
     LinkDelay delay() {

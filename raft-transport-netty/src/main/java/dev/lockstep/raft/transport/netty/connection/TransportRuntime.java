@@ -29,6 +29,7 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.TreeSet;
@@ -256,6 +257,12 @@ public final class TransportRuntime {
                                 links.flush();
                             }));
         }
+    }
+
+    /** Returns the IP address of the connection to a peer, if there is one. Thread-safe. */
+    public @Nullable InetAddress connectedAddress(NodeId peer) {
+        PeerLink link = links.to(peer);
+        return link == null ? null : link.connectedAddress();
     }
 
     public void close() {
