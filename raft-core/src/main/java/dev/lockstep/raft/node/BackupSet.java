@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.runtime.backup.BackupFile;
 import dev.lockstep.raft.runtime.backup.BackupHeader;
+import dev.lockstep.raft.runtime.backup.BackupJournal;
 import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupManifest.Fingerprint;
 import dev.lockstep.raft.runtime.backup.BackupReader;
@@ -18,6 +19,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -32,10 +34,10 @@ import java.util.TreeSet;
  * all of them are there. {@link #open} a set, {@link #save} each of its {@link #missing} groups and
  * {@link #complete} it. A set that was not completed, for whatever reason, can be opened again.
  *
- * <p>The manifest names every group before the first file is written, and records each file before
- * that file gets its name. So a file that the manifest does not record is never part of the set.
+ * <p>The manifest names every group before the first file is written, and its journal records each
+ * file before that file gets its name. So a file that neither records is never part of the set.
  *
- * <p>All methods may block. Not thread-safe.
+ * <p>All methods may block. Thread-safe: different groups can be saved concurrently.
  */
 public final class BackupSet implements Closeable {
     private final Path directory;
@@ -46,6 +48,8 @@ public final class BackupSet implements Closeable {
     private final Map<GroupId, BackupReader> kept = new TreeMap<>();
     private final NavigableSet<GroupId> missing = new TreeSet<>();
     private final Set<String> warnings = new LinkedHashSet<>();
+    private final Set<GroupId> saving = new HashSet<>();
+    private BackupJournal journal;
     private boolean sourceConfirmed;
     private boolean closed;
 
@@ -55,6 +59,7 @@ public final class BackupSet implements Closeable {
         this.cluster = cluster;
         this.groups = new TreeSet<>(groups);
         this.lock = lock;
+        journal = new BackupJournal(directory);
     }
 
     /**
@@ -101,12 +106,12 @@ public final class BackupSet implements Closeable {
     }
 
     /** Returns the backups that earlier runs have saved, sorted by group. */
-    public List<BackupInfo> kept() {
+    public synchronized List<BackupInfo> kept() {
         return describe(kept.values());
     }
 
     /** Returns the groups that have yet to be saved, sorted. */
-    public List<GroupId> missing() {
+    public synchronized List<GroupId> missing() {
         return List.copyOf(missing);
     }
 
@@ -124,7 +129,7 @@ public final class BackupSet implements Closeable {
      * @return whether the group has the same history as its kept backup
      * @throws IOException if the stream is not such a backup
      */
-    public boolean confirmSource(InputStream current) throws IOException {
+    public synchronized boolean confirmSource(InputStream current) throws IOException {
         checkOpen();
         BackupHeader header = BackupReader.peek(current);
         BackupReader earlier = kept.get(header.group());
@@ -147,29 +152,49 @@ public final class BackupSet implements Closeable {
      * @param in a plain or compressed backup; the caller closes the stream
      * @param gzip whether to compress the file
      * @throws IOException if I/O fails, or the backup is corrupt or of another group or cluster
-     * @throws IllegalStateException if the group is not missing or the source is not confirmed
+     * @throws IllegalStateException if the group is not missing or is being saved, or the source is
+     *     not confirmed
      */
     public BackupInfo save(GroupId group, InputStream in, boolean gzip) throws IOException {
+        startSaving(group);
+        boolean stored = false;
+        try {
+            BackupFile.Saved saved =
+                    BackupFile.create(
+                            file(group),
+                            out -> Gzip.copy(Gzip.decode(in), out, gzip),
+                            verified -> record(group, verified));
+            stored = true;
+            return BackupInfo.of(saved.header(), saved.bytes());
+        } finally {
+            finishSaving(group, stored);
+        }
+    }
+
+    private synchronized void startSaving(GroupId group) {
         checkWritable();
         if (!missing.contains(group)) {
             throw new IllegalStateException("group " + group + " is not missing from this set");
         }
-        BackupFile.Saved saved =
-                BackupFile.create(
-                        file(group),
-                        out -> Gzip.copy(Gzip.decode(in), out, gzip),
-                        verified -> record(group, verified));
-        missing.remove(group);
-        return BackupInfo.of(saved.header(), saved.bytes());
+        if (!saving.add(group)) {
+            throw new IllegalStateException("group " + group + " is already being saved");
+        }
+    }
+
+    private synchronized void finishSaving(GroupId group, boolean stored) {
+        saving.remove(group);
+        if (stored) {
+            missing.remove(group);
+        }
     }
 
     /**
      * Takes a missing group out of the set, which can then be completed without it. A restore warns
-     * of it. Has no effect on any other group.
+     * of it. Has no effect on any other group, or on one that is being saved.
      */
-    public void leaveOut(GroupId group) {
+    public synchronized void leaveOut(GroupId group) {
         checkOpen();
-        if (missing.remove(group)) {
+        if (!saving.contains(group) && missing.remove(group)) {
             groups.remove(group);
             recorded.remove(group);
             warnings.add("group " + group + " was not saved and has been left out");
@@ -183,7 +208,7 @@ public final class BackupSet implements Closeable {
      * @throws IllegalStateException if a group is missing, the set is empty, or the source is not
      *     confirmed
      */
-    public void complete(List<String> warnings) throws IOException {
+    public synchronized void complete(List<String> warnings) throws IOException {
         checkWritable();
         if (!missing.isEmpty()) {
             throw new IllegalStateException("these groups have not been saved: " + missing);
@@ -197,7 +222,7 @@ public final class BackupSet implements Closeable {
 
     /** Lets others open the set. Closing again has no effect. */
     @Override
-    public void close() throws IOException {
+    public synchronized void close() throws IOException {
         if (!closed) {
             closed = true;
             lock.close();
@@ -254,7 +279,8 @@ public final class BackupSet implements Closeable {
         }
     }
 
-    private void record(GroupId group, BackupReader backup) throws IOException {
+    private synchronized void record(GroupId group, BackupReader backup) throws IOException {
+        checkOpen();
         BackupHeader header = backup.header();
         if (!header.group().equals(group) || !header.cluster().equals(cluster)) {
             throw new IOException(
@@ -262,10 +288,11 @@ public final class BackupSet implements Closeable {
                             .formatted(header.group(), header.cluster(), group, cluster));
         }
         recorded.put(group, Fingerprint.of(backup));
-        writeManifest(false);
+        journal.append(group, Fingerprint.of(backup));
     }
 
     private void writeManifest(boolean complete) throws IOException {
+        journal = new BackupJournal(directory);
         new BackupManifest(cluster, groups, recorded, List.copyOf(warnings), complete)
                 .writeTo(directory);
     }

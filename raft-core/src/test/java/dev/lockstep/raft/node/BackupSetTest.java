@@ -46,6 +46,7 @@ class BackupSetTest {
         String manifest = "write manifest, sync manifest, sync sets/one";
         assertThat(
                         String.join(", ", steps)
+                                .replace("sets/one/backup-set.journal", "journal")
                                 .replaceAll("sets/one/backup-set[\\w.]+", "manifest")
                                 .replaceAll("sets/one/a[\\w.]+", "a"))
                 .isEqualTo(
@@ -54,7 +55,7 @@ class BackupSetTest {
                                 "sync ., sync sets",
                                 manifest,
                                 "write a, sync a",
-                                manifest,
+                                "write journal, sync journal, sync sets/one",
                                 "sync sets/one", // the backup's name
                                 manifest));
     }
@@ -73,6 +74,34 @@ class BackupSetTest {
             set.complete(List.of());
         }
         assertThat(BackupSet.verify(directory)).extracting(BackupInfo::group).containsExactly(A, B);
+    }
+
+    @Test
+    void savingAGroupDoesNotRewriteTheManifest() throws IOException {
+        Path manifest = directory.resolve("backup-set.manifest");
+        try (BackupSet set = open(A, B)) {
+            String initial = Files.readString(manifest);
+            set.save(A, backup("c", "a", 1), false);
+            set.save(B, backup("c", "b", 1), false);
+            assertThat(Files.readString(manifest)).isEqualTo(initial);
+            set.complete(List.of());
+        }
+        assertThat(directory.resolve("backup-set.journal")).doesNotExist();
+        assertThat(BackupSet.verify(directory)).hasSize(2);
+    }
+
+    @Test
+    void tornJournalRecordLosesNoOtherFile() throws IOException {
+        Path journal = directory.resolve("backup-set.journal");
+        try (BackupSet set = open(A, B)) {
+            Files.writeString(journal, "\nb 1000 13");
+            set.save(A, backup("c", "a", 1), false);
+        }
+        Files.writeString(journal, Files.readString(journal) + "\nb 1000 130 423e6ec3 checksum 0");
+        assertInvalid("no backup was saved of b");
+        try (BackupSet set = open(A, B)) {
+            assertThat(set.kept()).extracting(BackupInfo::group).containsExactly(A);
+        }
     }
 
     @Test

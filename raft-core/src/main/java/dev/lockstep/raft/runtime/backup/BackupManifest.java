@@ -56,6 +56,18 @@ public record BackupManifest(
             return new Fingerprint(
                     backup.header().createdMillis(), backup.bytes(), backup.checksum());
         }
+
+        String encode() {
+            return createdMillis + " " + bytes + " " + HEX.toHexDigits(checksum);
+        }
+
+        /** Parses the three words after a group's name. */
+        static Fingerprint decode(String[] words) {
+            return new Fingerprint(
+                    Long.parseLong(words[1]),
+                    Long.parseLong(words[2]),
+                    HexFormat.fromHexDigits(words[3]));
+        }
     }
 
     /** Returns whether a directory has a manifest, valid or not. */
@@ -105,7 +117,10 @@ public record BackupManifest(
         return problems;
     }
 
-    /** Replaces the directory's manifest atomically and durably. The caller excludes others. */
+    /**
+     * Replaces the directory's manifest atomically and durably, and then deletes its journal. The
+     * caller excludes others.
+     */
     public void writeTo(Path directory) throws IOException {
         Path temporary = directory.resolve(FILE + ".unfinished");
         Files.deleteIfExists(temporary);
@@ -120,10 +135,11 @@ public record BackupManifest(
         }
         Files.move(temporary, directory.resolve(FILE), StandardCopyOption.ATOMIC_MOVE);
         Directories.sync(directory);
+        BackupJournal.delete(directory);
     }
 
     /**
-     * Reads a directory's manifest.
+     * Reads a directory's manifest and, if it is incomplete, adds the files in its journal.
      *
      * @throws IOException if it is missing, corrupt or of a later version
      */
@@ -133,7 +149,13 @@ public record BackupManifest(
             if (Files.size(file) > MAX_BYTES) {
                 throw new IllegalArgumentException("it is too large");
             }
-            return decode(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            BackupManifest manifest =
+                    decode(new String(Files.readAllBytes(file), StandardCharsets.UTF_8));
+            if (!manifest.complete) {
+                manifest.saved.putAll(BackupJournal.read(directory));
+                manifest.saved.keySet().retainAll(manifest.groups);
+            }
+            return manifest;
         } catch (IllegalArgumentException e) {
             throw new IOException(file + " is not a valid manifest: " + e.getMessage(), e);
         }
@@ -147,8 +169,7 @@ public record BackupManifest(
             text.append("group ").append(group);
             Fingerprint file = saved.get(group);
             if (file != null) {
-                text.append(' ').append(file.createdMillis()).append(' ').append(file.bytes());
-                text.append(' ').append(HEX.toHexDigits(file.checksum()));
+                text.append(' ').append(file.encode());
             }
             text.append('\n');
         }
@@ -185,12 +206,7 @@ public record BackupManifest(
                 throw new IllegalArgumentException("line " + (i + 1) + " is malformed");
             }
             if (words.length == 4) {
-                saved.put(
-                        group,
-                        new Fingerprint(
-                                Long.parseLong(words[1]),
-                                Long.parseLong(words[2]),
-                                HexFormat.fromHexDigits(words[3])));
+                saved.put(group, Fingerprint.decode(words));
             }
         }
         return new BackupManifest(cluster, groups, saved, warnings, complete);
@@ -204,7 +220,7 @@ public record BackupManifest(
         return lines.get(index).substring(prefix.length());
     }
 
-    private static String checksumLine(String body) {
+    static String checksumLine(String body) {
         CRC32C crc = new CRC32C();
         crc.update(body.getBytes(StandardCharsets.UTF_8));
         return "checksum " + HEX.toHexDigits((int) crc.getValue()) + "\n";
