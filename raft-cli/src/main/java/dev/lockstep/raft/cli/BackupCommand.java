@@ -36,6 +36,9 @@ import picocli.CommandLine.Parameters;
             "Restore it with 'lockstep storage restore'."
         })
 final class BackupCommand implements Callable<Integer> {
+    /** The number of backups that an endpoint sends at once. */
+    private static final int ENDPOINT_LIMIT = 4;
+
     @Parameters(
             paramLabel = "FILE",
             description = "The file to create, or the directory of a set of several groups.")
@@ -95,12 +98,18 @@ final class BackupCommand implements Callable<Integer> {
         }
         batch.forEach(
                 output,
-                group ->
+                1,
+                (group, own) ->
                         download(
                                 cluster,
                                 group,
+                                own,
                                 (node, body) ->
-                                        saved(node, target, Backup.save(body, target, compress))));
+                                        saved(
+                                                node,
+                                                target,
+                                                Backup.save(body, target, compress),
+                                                own)));
     }
 
     private void saveSet(Cluster cluster) throws IOException {
@@ -112,9 +121,14 @@ final class BackupCommand implements Callable<Integer> {
         try (BackupSet set = BackupSet.open(target, new ClusterId(cluster.name()), names)) {
             groups.excepted.forEach(set::leaveOut);
             resume(cluster, set, batch);
+            // By default, leave one download to other clients.
+            int concurrency = Math.min(groups.concurrency(ENDPOINT_LIMIT - 1), ENDPOINT_LIMIT);
             try {
                 batch.withNames(set.missing().stream().map(GroupId::name).toList())
-                        .forEach(output, group -> saveTo(set, cluster, GroupId.of(group)));
+                        .forEach(
+                                output,
+                                concurrency,
+                                (group, own) -> saveTo(set, cluster, GroupId.of(group), own));
             } catch (CommandException e) {
                 throw new CommandException(
                         e.exit,
@@ -128,11 +142,12 @@ final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private Result saveTo(BackupSet set, Cluster cluster, GroupId group) {
+    private Result saveTo(BackupSet set, Cluster cluster, GroupId group, Output own) {
         return download(
                 cluster,
                 group.name(),
-                (node, body) -> saved(node, set.file(group), set.save(group, body, compress)));
+                own,
+                (node, body) -> saved(node, set.file(group), set.save(group, body, compress), own));
     }
 
     /** Keeps the files of earlier runs, if they are of this cluster and not of a namesake. */
@@ -175,7 +190,8 @@ final class BackupCommand implements Callable<Integer> {
             String group = kept.group().name();
             try {
                 if (!batch.notOpen().contains(group)) {
-                    return download(cluster, group, (node, body) -> set.confirmSource(body));
+                    return download(
+                            cluster, group, output, (node, body) -> set.confirmSource(body));
                 }
             } catch (CommandException e) {
                 exit = e.exit;
@@ -194,11 +210,11 @@ final class BackupCommand implements Callable<Integer> {
                         + "). Nothing was saved. Try again, or choose a new directory");
     }
 
-    private <T> T download(Cluster cluster, String group, Receiver<T> receiver) {
-        return cluster.retrying(() -> downloadFromAny(cluster, group, receiver));
+    private <T> T download(Cluster cluster, String group, Output own, Receiver<T> receiver) {
+        return cluster.retrying(() -> downloadFromAny(cluster, group, own, receiver));
     }
 
-    private <T> T downloadFromAny(Cluster cluster, String group, Receiver<T> receiver) {
+    private <T> T downloadFromAny(Cluster cluster, String group, Output own, Receiver<T> receiver) {
         List<String> reasons = new ArrayList<>();
         boolean retryable = false;
         boolean reached = false;
@@ -210,7 +226,7 @@ final class BackupCommand implements Callable<Integer> {
                         "/v1/backup",
                         new BackupRequest(group, false),
                         (body, length) -> {
-                            try (Progress progress = output.progress("backup of " + group)) {
+                            try (Progress progress = own.progress("backup of " + group)) {
                                 return receiver.receive(
                                         node, new MeteredStream(body, length, progress));
                             }
@@ -245,9 +261,10 @@ final class BackupCommand implements Callable<Integer> {
         return nodes;
     }
 
-    private Result saved(String node, Path file, BackupInfo info) throws IOException {
+    private static Result saved(String node, Path file, BackupInfo info, Output own)
+            throws IOException {
         Result result = result(node, file, info);
-        output.text(
+        own.text(
                 "%s: saved and verified %s (%s, index %s, from %s)"
                         .formatted(
                                 result.group(),

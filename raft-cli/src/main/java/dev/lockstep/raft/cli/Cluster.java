@@ -11,16 +11,24 @@ import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Routes requests: reads to any endpoint that responds, and changes to a particular node. */
+/**
+ * Routes requests: reads to any endpoint that responds, and changes to a particular node.
+ * Thread-safe.
+ *
+ * <p>The status of a node or of the cluster, and a list of groups, cost a node time in proportion
+ * to its groups. Requests about one group therefore avoid them.
+ */
 final class Cluster {
     /** Long enough for an election, and short enough to report a lost quorum promptly. */
     private static final Duration RETRY_LIMIT = Duration.ofSeconds(15);
@@ -28,19 +36,35 @@ final class Cluster {
     /** Applies once the full limit has passed in vain, so that many failing groups take less. */
     private static final Duration REPEATED_RETRY_LIMIT = Duration.ofSeconds(2);
 
+    /** The least time between two searches for the nodes' addresses. */
+    private static final long REDISCOVERY_NANOS = Duration.ofSeconds(1).toNanos();
+
     private final AdminClient client;
     private final Duration timeout;
 
     /** The endpoint that responded last is first. */
-    private final List<URI> endpoints;
+    private volatile List<URI> endpoints;
 
-    private final Map<URI, String> nodes = new HashMap<>();
-    private @Nullable String name;
-    private Duration retryLimit = RETRY_LIMIT;
+    private final Map<URI, String> nodes = new ConcurrentHashMap<>();
+
+    /** The last known leaders of the groups that have been listed. */
+    private final Map<String, String> leaders = new ConcurrentHashMap<>();
+
+    /** The endpoints for {@link #askDirectly}; empty for a node that could not be reached. */
+    private final Map<String, Optional<URI>> direct = new ConcurrentHashMap<>();
+
+    private final AtomicLong forgottenNanos = new AtomicLong(System.nanoTime() - REDISCOVERY_NANOS);
+    private volatile @Nullable String name;
+    private volatile Duration retryLimit = RETRY_LIMIT;
+
+    /** Guarded by this, like its time. */
+    private @Nullable ClusterInfo recentStatus;
+
+    private long recentStatusNanos;
 
     Cluster(AdminClient client, List<URI> endpoints, Duration timeout) {
         this.client = client;
-        this.endpoints = new ArrayList<>(endpoints);
+        this.endpoints = List.copyOf(endpoints);
         this.timeout = timeout;
     }
 
@@ -55,12 +79,63 @@ final class Cluster {
                 info -> info.groups() > 0 && info.unavailableGroups() == 0);
     }
 
+    /**
+     * Prefers the leader's endpoint: a node that knows no leader surveys every group to find it.
+     */
     GroupView group(String group) {
-        return new GroupView(
-                read(
-                        "/v1/group?name=" + group,
-                        GroupDetail.class,
-                        detail -> new GroupView(detail).isFromLeader()));
+        GroupView view =
+                Optional.ofNullable(leaders.get(group))
+                        .flatMap(leader -> askDirectly(leader, group))
+                        .map(GroupView::new)
+                        .filter(GroupView::isFromLeader)
+                        .orElseGet(
+                                () ->
+                                        new GroupView(
+                                                read(
+                                                        "/v1/group?name=" + group,
+                                                        GroupDetail.class,
+                                                        detail ->
+                                                                new GroupView(detail)
+                                                                        .isFromLeader())));
+        if (view.isFromLeader()) {
+            leaders.computeIfPresent(group, (unused, old) -> view.detail().status().node());
+        }
+        return view;
+    }
+
+    /** Returns a node's own report on its replica of a group, if it has the group open. */
+    Optional<GroupInfo> replica(String node, String group) {
+        return askDirectly(node, group)
+                .map(GroupDetail::status)
+                .or(
+                        () ->
+                                replicas(node, group).stream()
+                                        .filter(own -> own.group().equals(group))
+                                        .findFirst());
+    }
+
+    /** Returns a node's own view of a group, or nothing after any failure. */
+    private Optional<GroupDetail> askDirectly(String node, String group) {
+        Optional<URI> endpoint = direct.computeIfAbsent(node, this::tryLocate);
+        try {
+            // With "for", another node refuses the request, and this one does not pass it on.
+            String path = "/v1/group?name=" + group + "&for=" + name() + "/" + node;
+            return endpoint.map(url -> client.get(url, path, GroupDetail.class))
+                    .filter(detail -> node.equals(detail.status().node()));
+        } catch (CommandException e) {
+            if (e.exit == Exit.UNREACHABLE) {
+                direct.put(node, Optional.empty());
+            }
+            return Optional.empty();
+        }
+    }
+
+    private Optional<URI> tryLocate(String node) {
+        try {
+            return Optional.of(locate(node));
+        } catch (CommandException e) {
+            return Optional.empty();
+        }
     }
 
     /** Returns a node's replicas whose group name contains the filter. */
@@ -85,6 +160,11 @@ final class Cluster {
                             GroupPage.class,
                             any -> true);
             List<GroupInfo> groups = page.groups();
+            for (GroupInfo each : groups) {
+                if ("LEADER".equals(each.role()) && each.node() != null) {
+                    leaders.put(each.group(), each.node());
+                }
+            }
             int overlap = all.size() - offset;
             if (overlap > 0
                     && (groups.isEmpty()
@@ -111,9 +191,10 @@ final class Cluster {
         return name != null ? name : read("/v1/node", NodeInfo.class, any -> true).cluster();
     }
 
-    /** Returns the node that served the last read. */
+    /** Returns the node that served the last read that any endpoint could have served. */
     String contact() {
-        return identify(endpoints.get(0));
+        String known = nodes.get(endpoints.get(0));
+        return known != null ? known : read("/v1/node", NodeInfo.class, any -> true).node();
     }
 
     /** Returns the coordination groups of the first endpoint that has any. */
@@ -134,7 +215,15 @@ final class Cluster {
     }
 
     <T> T post(String node, String path, Object request, Class<T> type) {
-        return client.post(locate(node), path, request, type);
+        URI endpoint = locate(node);
+        try {
+            return client.post(endpoint, path, request, type);
+        } catch (CommandException e) {
+            if (e.exit == Exit.UNREACHABLE) {
+                nodes.remove(endpoint); // so that it does not remain the contact
+            }
+            throw e;
+        }
     }
 
     <T> T download(String node, String path, Object request, AdminClient.BodyReader<T> reader)
@@ -156,9 +245,33 @@ final class Cluster {
                     retryLimit = REPEATED_RETRY_LIMIT;
                     throw e;
                 }
-                nodes.clear();
+                forgetAddresses();
             }
         }
+    }
+
+    private void forgetAddresses() {
+        long last = forgottenNanos.get();
+        long now = System.nanoTime();
+        if (now - last >= REDISCOVERY_NANOS && forgottenNanos.compareAndSet(last, now)) {
+            nodes.clear();
+        }
+    }
+
+    private synchronized ClusterInfo recentStatus() {
+        if (recentStatus == null || System.nanoTime() - recentStatusNanos >= REDISCOVERY_NANOS) {
+            recentStatus = status();
+            recentStatusNanos = System.nanoTime();
+        }
+        return recentStatus;
+    }
+
+    /** A lost update only changes the order in which the endpoints are tried. */
+    private void prefer(URI endpoint) {
+        List<URI> reordered = new ArrayList<>(endpoints);
+        reordered.remove(endpoint);
+        reordered.add(0, endpoint);
+        endpoints = reordered;
     }
 
     static ClusterNode node(ClusterInfo status, String node) {
@@ -176,14 +289,13 @@ final class Cluster {
         T best = null;
         CommandException refusal = null;
         List<String> failures = new ArrayList<>();
-        for (URI endpoint : List.copyOf(endpoints)) {
+        for (URI endpoint : endpoints) {
             try {
                 identify(endpoint);
                 T response = client.get(endpoint, path, type);
                 if (best == null || preferred.test(response)) {
                     best = response;
-                    endpoints.remove(endpoint);
-                    endpoints.add(0, endpoint);
+                    prefer(endpoint);
                 }
                 if (preferred.test(response)) {
                     break;
@@ -219,7 +331,7 @@ final class Cluster {
         }
         Set<URI> candidates = new LinkedHashSet<>();
         List<String> failures = new ArrayList<>();
-        String advertised = node(status(), node).endpoint();
+        String advertised = node(recentStatus(), node).endpoint();
         if (advertised == null) {
             failures.add("it advertises no endpoint");
         } else if (endpoints.get(0).getScheme().equals("https")

@@ -1,9 +1,11 @@
 package dev.lockstep.raft.cli;
 
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.Consumer;
 
 /**
  * The groups of one command. A group that fails does not keep the others from their turn.
@@ -13,6 +15,16 @@ import java.util.function.Function;
  * @param warnings the reasons why there may be other groups
  */
 record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<String> warnings) {
+    /** If groups fail in different ways, the first of these is the command's exit code. */
+    private static final List<Exit> PRECEDENCE =
+            List.of(
+                    Exit.UNKNOWN,
+                    Exit.UNAUTHORIZED,
+                    Exit.USAGE,
+                    Exit.CHECK_FAILED,
+                    Exit.REFUSED,
+                    Exit.UNREACHABLE);
+
     GroupBatch(List<String> names) {
         this(names, Set.of(), 0, List.of());
     }
@@ -24,38 +36,39 @@ record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<Str
     /**
      * Runs an action on each group and passes its result to the output.
      *
+     * @param concurrency the most groups to work on at once
      * @throws CommandException naming every group that is not done
      */
-    void forEach(Output output, Function<String, Object> action) {
+    void forEach(Output output, int concurrency, GroupRunner.Action action) {
         warnings.forEach(warning -> output.warn("warning: " + warning));
         List<String> problems = new ArrayList<>();
         List<String> notDone = new ArrayList<>();
-        Exit exit = unnamed > 0 ? Exit.REFUSED : Exit.OK;
-        for (int i = 0; i < names.size(); i++) {
-            String name = names.get(i);
-            try {
-                checkOpen(name);
-                output.addGroup(action.apply(name));
-            } catch (CommandException e) {
-                boolean carryOn = e.exit == Exit.REFUSED || e.exit == Exit.UNREACHABLE;
-                exit = carryOn && exit == Exit.REFUSED ? exit : e.exit;
-                notDone.add(name);
-                String problem = "group " + name + ": " + e.getMessage();
-                if (names.size() == 1) {
-                    problems.add(problem);
-                } else {
-                    output.warn(problem);
-                }
-                output.addFailedGroup(name, CommandException.describe(e));
-                // Wrong credentials fail everywhere, and an unknown outcome needs the operator.
-                if (!carryOn) {
-                    for (String rest : names.subList(i + 1, names.size())) {
-                        notDone.add(rest);
-                        output.addFailedGroup(rest, "not attempted");
+        Set<Exit> exits = EnumSet.of(unnamed > 0 ? Exit.REFUSED : Exit.OK);
+        GroupRunner.Action ifOpen =
+                (name, own) -> {
+                    checkOpen(name);
+                    return action.run(name, own);
+                };
+        Consumer<GroupRunner.Outcome> report =
+                outcome -> {
+                    CommandException e = outcome.failure();
+                    if (e == null) {
+                        output.addGroup(Objects.requireNonNull(outcome.result()));
+                        return;
                     }
-                    break;
-                }
-            }
+                    exits.add(e.exit);
+                    notDone.add(outcome.group());
+                    String problem = "group " + outcome.group() + ": " + e.getMessage();
+                    if (names.size() == 1) {
+                        problems.add(problem);
+                    } else {
+                        output.warn(problem);
+                    }
+                    output.addFailedGroup(outcome.group(), CommandException.describe(e));
+                };
+        for (String rest : new GroupRunner(output, ifOpen, concurrency).run(names, report)) {
+            notDone.add(rest);
+            output.addFailedGroup(rest, "not attempted");
         }
         if (names.size() > 1 && !notDone.isEmpty()) {
             problems.add(
@@ -69,6 +82,7 @@ record GroupBatch(List<String> names, Set<String> notOpen, int unnamed, List<Str
             problems.add(noReplicaResponds(unnamed));
         }
         if (!problems.isEmpty()) {
+            Exit exit = PRECEDENCE.stream().filter(exits::contains).findFirst().orElseThrow();
             throw new CommandException(exit, String.join("; ", problems));
         }
     }

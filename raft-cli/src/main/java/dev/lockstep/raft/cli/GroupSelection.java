@@ -7,19 +7,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that choose the groups for a command. */
 final class GroupSelection {
+    /**
+     * Half of the 64 changes that an endpoint runs at once, which leaves room for other clients.
+     */
+    static final int MAX_CONCURRENCY = 32;
+
     @Option(
             names = {"-g", "--group"},
             paramLabel = "GROUP",
             description = "A group; repeatable. Default: the only group.")
     List<GroupId> named = new ArrayList<>();
 
-    @Option(names = "--all-groups", description = "Every group, in turn.")
+    @Option(names = "--all-groups", description = "Every group, several at once.")
     boolean all;
 
     @Option(
@@ -28,18 +32,34 @@ final class GroupSelection {
             description = "A group to leave out of --all-groups; repeatable.")
     List<GroupId> excepted = new ArrayList<>();
 
+    @Option(
+            names = "--parallel",
+            paramLabel = "N",
+            description = "The most groups to work on at once, from 1 to 32.")
+    @Nullable Integer parallel;
+
+    /** Returns the most groups to work on at once, given the command's default for all groups. */
+    int concurrency(int forAllGroups) {
+        return parallel != null ? parallel : all ? forAllGroups : 1;
+    }
+
     /** Runs an action on the groups of one node or, if it is null, of all nodes. */
     void forEach(
             Cluster cluster,
             @Nullable NodeId only,
             Output output,
-            Function<String, Object> action) {
-        resolve(cluster, only).forEach(output, action);
+            int defaultConcurrency,
+            GroupRunner.Action action) {
+        resolve(cluster, only).forEach(output, concurrency(defaultConcurrency), action);
         output.printGroups();
     }
 
     /** Returns the named groups, or else those of one node or, if it is null, of all nodes. */
     GroupBatch resolve(Cluster cluster, @Nullable NodeId only) {
+        if (parallel != null && (parallel < 1 || parallel > MAX_CONCURRENCY)) {
+            throw new CommandException(
+                    Exit.USAGE, "--parallel must be from 1 to " + MAX_CONCURRENCY);
+        }
         if (!all && !excepted.isEmpty()) {
             throw new CommandException(Exit.USAGE, "--except needs --all-groups");
         }

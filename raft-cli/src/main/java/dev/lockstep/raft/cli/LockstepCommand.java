@@ -33,6 +33,9 @@ import picocli.CommandLine.ScopeType;
             "  LOCKSTEPCTL_CACERT, LOCKSTEPCTL_CERT, LOCKSTEPCTL_KEY"
         })
 final class LockstepCommand {
+    /** Low, because snapshots compete with the log for the disk. */
+    private static final int SNAPSHOT_CONCURRENCY = 4;
+
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
@@ -70,10 +73,12 @@ final class LockstepCommand {
                 cluster,
                 null,
                 output,
-                group -> cluster.retrying(() -> transferGroup(cluster, group, target)));
+                GroupSelection.MAX_CONCURRENCY,
+                (group, own) -> cluster.retrying(() -> transferGroup(cluster, group, target, own)));
     }
 
-    private TransferResult transferGroup(Cluster cluster, String group, @Nullable String target) {
+    private static TransferResult transferGroup(
+            Cluster cluster, String group, @Nullable String target, Output output) {
         String leader = cluster.group(group).leader();
         TransferResult result =
                 leader.equals(target)
@@ -169,7 +174,8 @@ final class LockstepCommand {
                 cluster,
                 node,
                 output,
-                group -> {
+                SNAPSHOT_CONCURRENCY,
+                (group, own) -> {
                     String replica =
                             node != null
                                     ? node.value()
@@ -180,8 +186,7 @@ final class LockstepCommand {
                                     "/v1/snapshot",
                                     new SnapshotRequest(group),
                                     SnapshotResult.class);
-                    output.text(
-                            group + ": " + replica + " has a snapshot at index " + result.index());
+                    own.text(group + ": " + replica + " has a snapshot at index " + result.index());
                     return result;
                 });
     }

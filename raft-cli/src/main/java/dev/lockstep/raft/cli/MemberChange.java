@@ -232,9 +232,7 @@ final class MemberChange {
 
     private Optional<GroupInfo> ownReport(String node) {
         try {
-            return cluster.replicas(node, group).stream()
-                    .filter(own -> own.group().equals(group))
-                    .findFirst();
+            return cluster.replica(node, group);
         } catch (CommandException e) {
             output.warn("cannot check the replica on " + node + ": " + e.getMessage());
             return Optional.empty();

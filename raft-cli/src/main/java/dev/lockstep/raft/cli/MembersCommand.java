@@ -6,9 +6,11 @@ import dev.lockstep.raft.model.MembershipChange.Action;
 import dev.lockstep.raft.model.NodeId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -35,13 +37,14 @@ final class MembersCommand {
     @Command(description = "Shows each member's role and lag.")
     void list(@Mixin GroupSelection groups) {
         Cluster cluster = connection.open();
-        List<List<?>> rows = new ArrayList<>();
+        GroupBatch batch = groups.resolve(cluster, null);
+        Map<String, List<List<?>>> rowsByGroup = new ConcurrentHashMap<>();
         try {
-            groups.forEach(
-                    cluster,
-                    null,
+            batch.forEach(
                     output,
-                    group -> {
+                    groups.concurrency(GroupSelection.MAX_CONCURRENCY),
+                    (group, own) -> {
+                        List<List<?>> rows = new ArrayList<>();
                         GroupView view = cluster.group(group);
                         Members members = view.members();
                         String leader = view.detail().status().leader();
@@ -62,9 +65,13 @@ final class MembersCommand {
                                             peer.map(each -> Long.toString(each.lagEntries()))
                                                     .orElse("-")));
                         }
+                        rowsByGroup.put(group, rows);
                         return new MemberChange.Result(group, false, leader, members);
                     });
+            output.printGroups();
         } finally {
+            List<List<?>> rows = new ArrayList<>();
+            batch.names().forEach(group -> rows.addAll(rowsByGroup.getOrDefault(group, List.of())));
             if (!rows.isEmpty()) {
                 output.table(List.of("GROUP", "NODE", "ROLE", "STATE", "LAG"), rows);
             }
@@ -171,8 +178,9 @@ final class MembersCommand {
                 cluster,
                 null,
                 output,
-                group -> {
-                    MemberChange change = new MemberChange(cluster, output, group);
+                GroupSelection.MAX_CONCURRENCY,
+                (group, own) -> {
+                    MemberChange change = new MemberChange(cluster, own, group);
                     action.accept(change);
                     if (await && change.isMember(node.value())) {
                         change.awaitCatchUp(node.value());

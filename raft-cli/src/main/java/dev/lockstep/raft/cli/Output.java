@@ -9,13 +9,17 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
@@ -33,15 +37,35 @@ final class Output {
     private final List<Object> groups = new ArrayList<>();
     private final Map<String, String> failedGroups = new TreeMap<>();
 
+    /** The lines that a {@link #deferred} output holds back; null in any other. */
+    private @Nullable List<Consumer<Output>> held;
+
+    private volatile @Nullable Progress latestProgress;
+
     Output(PrintWriter out, PrintWriter err, boolean terminal) {
         this.out = out;
         this.err = err;
         this.terminal = terminal;
     }
 
+    /** Returns an output for another thread, which holds lines and warnings for {@link #print}. */
+    Output deferred() {
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        Output deferred = new Output(nowhere, nowhere, false);
+        deferred.held = new ArrayList<>();
+        return deferred;
+    }
+
+    /** Prints what a deferred output holds, once its thread is done with it. */
+    void print(Output deferred) {
+        Objects.requireNonNull(deferred.held).forEach(line -> line.accept(this));
+    }
+
     /** Prints a line, except in JSON mode. */
     void text(String line) {
-        if (!json) {
+        if (held != null) {
+            held.add(target -> target.text(line));
+        } else if (!json) {
             out.println(escape(line));
         }
     }
@@ -126,7 +150,11 @@ final class Output {
     }
 
     void warn(String message) {
-        err.println("lockstep: " + escape(message));
+        if (held != null) {
+            held.add(target -> target.warn(message));
+        } else {
+            err.println("lockstep: " + escape(message));
+        }
     }
 
     /** Reports a failure and returns its exit code. */
@@ -140,7 +168,15 @@ final class Output {
             String error, int exitCode, List<Object> groups, Map<String, String> failedGroups) {}
 
     Progress progress(String label) {
-        return new Progress(err, terminal, label);
+        Progress progress = new Progress(err, terminal, label);
+        latestProgress = progress;
+        return progress;
+    }
+
+    /** Returns the last progress update, or an empty string. Any thread may call this. */
+    String latestProgress() {
+        Progress progress = latestProgress;
+        return progress == null ? "" : progress.latest();
     }
 
     static String size(long bytes) {

@@ -13,7 +13,7 @@ final class Progress implements AutoCloseable {
     private final boolean terminal;
     private final String label;
     private long dueNanos = System.nanoTime();
-    private String latest = "";
+    private volatile String latest = "";
     private String shown = "";
 
     Progress(PrintWriter err, boolean terminal, String label) {
@@ -30,6 +30,21 @@ final class Progress implements AutoCloseable {
         latest = LogText.escape(bar + percent + "% " + label + ": " + detail);
         if (System.nanoTime() - dueNanos >= 0) {
             show();
+        }
+    }
+
+    /** Returns the last update. Any thread may call this. */
+    String latest() {
+        return latest;
+    }
+
+    /** Removes the bar from a terminal until the next update, so that a line can be printed. */
+    void erase() {
+        if (terminal && !shown.isEmpty()) {
+            err.print("\r" + " ".repeat(LINE_WIDTH) + "\r");
+            err.flush();
+            shown = "";
+            dueNanos = System.nanoTime();
         }
     }
 

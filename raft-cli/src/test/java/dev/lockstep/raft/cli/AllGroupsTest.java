@@ -37,6 +37,7 @@ class AllGroupsTest {
 
     private final Set<String> truncated = ConcurrentHashMap.newKeySet();
     private final AtomicReference<String> removedAfterFirstPage = new AtomicReference<>();
+    private final Set<String> groupQueries = ConcurrentHashMap.newKeySet();
     private volatile String moreStatus = "";
     private volatile boolean older;
     private volatile long history = 1;
@@ -131,6 +132,20 @@ class AllGroupsTest {
     }
 
     @Test
+    void groupsAreReadFromTheirLeaderSoThatNoNodeSearchesForIt() {
+        run("members list --all-groups").prints("a ", "c ");
+        assertThat(groupQueries)
+                .containsExactlyInAnyOrder("name=a&for=c/n1", "name=b&for=c/n1", "name=c&for=c/n1");
+    }
+
+    @Test
+    void parallelMustBeWithinTheLimit() {
+        run("snapshot --all-groups --parallel 0").fails(2, "from 1 to 32");
+        run("snapshot --all-groups --parallel 33").fails(2, "from 1 to 32");
+        run("snapshot --all-groups --parallel 1").prints("a: ", "c: ");
+    }
+
+    @Test
     void restoreRefusesAnythingButTheSet() throws IOException {
         backUp().prints("is complete");
         restore(file("a"), file("b")).fails(3, "the backup of c is missing");
@@ -182,6 +197,9 @@ class AllGroupsTest {
     }
 
     private void handle(String node, HttpExchange exchange) throws IOException {
+        if (exchange.getRequestURI().getPath().equals("/v1/group")) {
+            groupQueries.add(exchange.getRequestURI().getQuery());
+        }
         switch (exchange.getRequestURI().getPath()) {
             case "/v1/node" -> reply(exchange, 200, "{'cluster':'c','node':'" + node + "'}");
             case "/v1/cluster" ->
@@ -195,7 +213,7 @@ class AllGroupsTest {
                             exchange,
                             200,
                             "{'peers':[],'status':{'node':'n1','role':'LEADER','members':{'voters':['n1','n2'],"
-                                    + "'outgoing':[],'learners':[],'witnesses':[]}}}");
+                                    + "'joining':[],'outgoing':[],'learners':[],'witnesses':[]}}}");
             default -> post(node, exchange);
         }
     }
@@ -212,7 +230,7 @@ class AllGroupsTest {
                         .filter(each -> stored || !each.getValue().equals("CLOSED"))
                         .map(
                                 each ->
-                                        "{'group':'%s','role':'%s'}"
+                                        "{'group':'%s','node':'n1','role':'%s'}"
                                                 .formatted(each.getKey(), each.getValue()))
                         .toList();
         int offset = Integer.parseInt(query.replaceFirst(".*offset=", ""));
