@@ -241,8 +241,8 @@ public final class RaftHost implements AutoCloseable {
      *     added later, the nodes from which to learn about the group
      * @param machine a state machine in its initial state, used by this replica only
      * @return the group, immediately
-     * @throws IllegalArgumentException if {@code initialVoters} is empty or contains a node that is
-     *     not a peer
+     * @throws IllegalArgumentException if {@code initialVoters} contains no peer, or contains both
+     *     this host and a node that is not a peer
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup open(String group, List<NodeId> initialVoters, StateMachine machine) {
@@ -299,8 +299,8 @@ public final class RaftHost implements AutoCloseable {
      * @param initialVoters as for {@link #open(String, List, StateMachine)}; fewer than half may be
      *     witnesses
      * @return the group, immediately
-     * @throws IllegalArgumentException if {@code initialVoters} is empty or contains a node that is
-     *     not a peer
+     * @throws IllegalArgumentException if {@code initialVoters} contains no peer, or contains both
+     *     this host and a node that is not a peer
      * @throws IllegalStateException if the group is already open or this host is closed
      */
     public RaftGroup openWitness(String group, List<NodeId> initialVoters) {

@@ -149,7 +149,8 @@ public final class HostGroups {
     /**
      * Opens a replica of a group with the given initial voters.
      *
-     * @throws IllegalArgumentException if the list is empty or names a node that is not a peer
+     * @throws IllegalArgumentException if the list names no peer, or names both this host and a
+     *     node that is not a peer
      * @throws IllegalStateException if the group is already open or the host is closed
      */
     public GroupHandle open(GroupId group, List<NodeId> founders, StateMachine machine) {
@@ -157,7 +158,12 @@ public final class HostGroups {
     }
 
     private GroupHandle open(
-            GroupId group, List<NodeId> founders, FounderSource source, StateMachine machine) {
+            GroupId group, List<NodeId> named, FounderSource source, StateMachine machine) {
+        // A host that is not a founder never bootstraps, so it needs no founder that has left.
+        List<NodeId> founders =
+                named.contains(store.identity().node())
+                        ? named
+                        : named.stream().filter(nodes::contains).toList();
         if (founders.isEmpty() || !nodes.containsAll(founders)) {
             throw new IllegalArgumentException(
                     "the founders (initial voters) of group "
@@ -165,7 +171,7 @@ public final class HostGroups {
                             + " must be a non-empty subset of the peers "
                             + nodes
                             + ": "
-                            + founders);
+                            + named);
         }
         List<NodeId> voters = options.initialVoters(group, founders);
         RaftOptions groupOptions = options.of(group);

@@ -272,8 +272,7 @@ public final class Server implements Callable<Integer> {
         List<NodeId> others = known.stream().filter(node -> !node.equals(self)).toList();
         if (!named.contains(self) && !others.isEmpty()) {
             // This node never bootstraps, so founders that have left the cluster do not matter.
-            List<NodeId> remaining = named.stream().filter(known::contains).toList();
-            return remaining.isEmpty() ? others : remaining;
+            return named.stream().anyMatch(known::contains) ? named : others;
         }
         for (NodeId founder : named) {
             if (!known.contains(founder)) {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class FoundersOptionTest {
     @Test
-    void laterNodeIgnoresFoundersThatHaveLeft() {
-        assertThat(founders("n4", "n2=b:1,n3=c:1,n4=d:1,n5=e:1")).containsExactly("n2", "n3");
+    void laterNodeAcceptsFoundersThatHaveLeft() {
+        assertThat(founders("n4", "n2=b:1,n3=c:1,n4=d:1,n5=e:1")).containsExactly("n1", "n2", "n3");
         assertThat(founders("n6", "n4=d:1,n5=e:1,n6=f:1")).containsExactly("n4", "n5");
     }
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.model.Configuration;
@@ -102,6 +103,34 @@ class JoiningTest {
             assertThat(member.count(1)).isPositive();
         }
         assertThat(members.get(0).count(1)).isEqualTo(6);
+    }
+
+    @Test
+    void onlyALaterNodeMayNameAFounderThatIsNotItsPeer() throws IOException {
+        List<PeerAddress> peers = theThreeAnd("n4");
+        peers.removeIf(peer -> peer.node().value().equals("n1"));
+        List<NodeId> founders = names.peers().stream().map(PeerAddress::node).toList();
+        Member later =
+                Member.start(
+                        folder,
+                        names,
+                        "n4",
+                        peers,
+                        null,
+                        1,
+                        (host, machine) -> {
+                            for (List<NodeId> invalid :
+                                    List.of(
+                                            List.of(NodeId.of("n1")),
+                                            List.of(NodeId.of("n1"), NodeId.of("n4")))) {
+                                assertThatIllegalArgumentException()
+                                        .isThrownBy(() -> host.open("counter", invalid, machine));
+                            }
+                            return host.open("counter", founders, machine);
+                        });
+        members.add(later);
+        join(later);
+        assertThat(later.count(1)).isEqualTo(2);
     }
 
     @Test
