@@ -22,7 +22,7 @@ class CoordinationUpgradeIT {
     private static final List<String> NEW_FEATURES =
             List.of("read-write-lock", "ttl", "lock-condition", "delete-prefix", "latch");
 
-    /** The downgrade of a write lock that nobody holds. */
+    /** The downgrade of a write lock that is not held. */
     private static final String NEW_COMMAND = "0206" + "00".repeat(16);
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

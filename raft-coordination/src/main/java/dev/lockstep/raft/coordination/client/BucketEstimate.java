@@ -4,8 +4,8 @@ import dev.lockstep.raft.coordination.state.BucketFormat.Outcome;
 import dev.lockstep.raft.coordination.state.RateLimit;
 
 /**
- * Predicts a bucket's level from the latest response, assuming that nobody else takes tokens. It
- * only decides when to ask: the group alone grants tokens. Reservations make the level negative.
+ * Predicts a bucket's level from the latest response, assuming that no other client takes tokens.
+ * It only decides when to ask: the group alone grants tokens. Reservations make the level negative.
  */
 final class BucketEstimate {
     private static final double NANOS_PER_MILLI = 1e6;

@@ -123,7 +123,7 @@ final class TokenQueue {
         if (--waiting == 0) {
             List.copyOf(inFlight.values()).forEach(Request::abandon);
         } else if (unsent.isEmpty() && inFlight.containsKey(waiter)) {
-            inFlight.get(waiter).abandon(); // nobody is next in line for its tokens
+            inFlight.get(waiter).abandon(); // no other waiter can use its tokens
         }
         advance();
     }

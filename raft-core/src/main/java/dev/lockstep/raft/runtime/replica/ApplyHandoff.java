@@ -2,7 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 /**
  * Decides when queued batches start on the apply thread. Waking that thread costs more than
- * applying a small batch, so a busy follower starts the batches that nobody waits for together. Any
+ * applying a small batch, so a busy follower starts batches without a waiting request together. Any
  * other task on the apply queue, such as a query, starts them at once. Confined to the core loop.
  */
 final class ApplyHandoff {
@@ -21,7 +21,7 @@ final class ApplyHandoff {
      * Starts the queued batches, unless they can wait for a later turn.
      *
      * @param queuedIndex the last index of the queued batches
-     * @param awaitedIndex the last index that somebody waits for
+     * @param awaitedIndex the last index that a request or subscriber awaits
      * @param expectsMore whether the log has uncommitted entries, so that another turn will follow
      */
     void endOfTurn(long queuedIndex, long awaitedIndex, boolean expectsMore, long nowNanos) {
