@@ -2,6 +2,7 @@ package dev.lockstep.raft.cli;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.node.RaftHost;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,6 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -137,10 +137,10 @@ public final class Main {
         for (Exit exit : Exit.values()) {
             codes.put(Integer.toString(exit.code), exit.meaning);
         }
-        String version =
-                Objects.requireNonNullElse(
-                        Main.class.getPackage().getImplementationVersion(), "(unpackaged)");
-        line.getCommandSpec().version("lockstep " + version).usageMessage().exitCodeList(codes);
+        line.getCommandSpec()
+                .version("lockstep " + RaftHost.libraryVersion())
+                .usageMessage()
+                .exitCodeList(codes);
         return line;
     }
 

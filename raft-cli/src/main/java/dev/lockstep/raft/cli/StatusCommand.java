@@ -156,7 +156,8 @@ final class StatusCommand implements Callable<Integer> {
                         "LAG",
                         "SAFE TO STOP",
                         "ENDPOINT",
-                        "MEMORY"),
+                        "MEMORY",
+                        "VERSION"),
                 status.nodes().stream().<List<?>>map(node -> row(node, single)).toList());
         for (ClusterNode node : status.nodes()) {
             notes(node).forEach(note -> output.text(node.node() + ": " + note));
@@ -176,7 +177,8 @@ final class StatusCommand implements Callable<Integer> {
                 node.lagEntries(),
                 node.safeToStop() ? "yes" : "no",
                 Objects.requireNonNullElse(node.endpoint(), "-"),
-                memory(info == null ? null : info.memory()));
+                memory(info == null ? null : info.memory()),
+                info == null ? "-" : Objects.requireNonNullElse(info.version(), "older"));
     }
 
     /** Describes the use of the budget, and names the largest use if it takes at least 1 MiB. */

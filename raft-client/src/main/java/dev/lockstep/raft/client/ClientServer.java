@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.FileDescriptors;
 import dev.lockstep.raft.transport.netty.NettyTransport;
 import dev.lockstep.raft.transport.netty.TlsOptions;
 import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import dev.lockstep.raft.transport.netty.tls.ClientPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,8 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClientServer implements AutoCloseable {
     private final ServerRuntime runtime;
     private final Address address;
+    private final Runnable unregister;
 
-    private ClientServer(ServerRuntime runtime, Address address) {
+    private ClientServer(ServerRuntime runtime, Address address, Runnable unregister) {
+        this.unregister = unregister;
         this.runtime = runtime;
         this.address = address;
     }
@@ -45,6 +48,7 @@ public final class ClientServer implements AutoCloseable {
      */
     @Override
     public void close() {
+        unregister.run();
         runtime.close();
     }
 
@@ -197,10 +201,11 @@ public final class ClientServer implements AutoCloseable {
             Address named = advertise == null ? listen : advertise;
             InetSocketAddress bind = listen.resolve();
             check(bind.getAddress());
+            ServerSecurity security = security(host);
             ServerRuntime runtime =
                     new ServerRuntime(
                             host,
-                            security(host),
+                            security,
                             new ClientQuota.Limits(
                                     maxConnections,
                                     maxConnectionsPerClient,
@@ -220,7 +225,9 @@ public final class ClientServer implements AutoCloseable {
                         host.identity().node(),
                         address,
                         tls == null ? "plaintext" : "TLS");
-                return new ClientServer(runtime, address);
+                ClientPortTls keys = security.tls();
+                return new ClientServer(
+                        runtime, address, keys == null ? () -> {} : ClientPorts.add(host, keys));
             } catch (IOException | RuntimeException e) {
                 runtime.close();
                 throw e;

@@ -73,6 +73,13 @@ public final class RaftHost implements AutoCloseable {
         return new Builder();
     }
 
+    /** Returns the version of this library, such as {@code 1.2.0}. */
+    public static String libraryVersion() {
+        // Not from the manifest, which the module path ignores and a shaded jar replaces.
+        // LibraryVersionTest compares this with the build's version.
+        return "0.1.0-SNAPSHOT";
+    }
+
     /** Returns this host's identity in the current boot. */
     public HostIdentity identity() {
         return runtime.identity();

@@ -4,6 +4,7 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -22,6 +23,7 @@ public final class FileDescriptors {
     private static final String LIMIT_LABEL = "Max open files";
     private static final FileDescriptors PROCESS = ofProcess();
 
+    private final long limit;
     private final long maxOpen;
     private final LongSupplier open;
     private final LongSupplier nanoTime;
@@ -30,6 +32,7 @@ public final class FileDescriptors {
     private boolean refusing;
 
     FileDescriptors(long limit, LongSupplier open, LongSupplier nanoTime) {
+        this.limit = limit;
         this.maxOpen = limit - Math.min(limit / 4, MAX_RESERVE);
         this.open = open;
         this.nanoTime = nanoTime;
@@ -41,6 +44,18 @@ public final class FileDescriptors {
      */
     public static boolean admitConnection() {
         return PROCESS.admit();
+    }
+
+    /** Returns the process's limit, or nothing if it has none or the platform does not tell. */
+    public static OptionalLong processLimit() {
+        return PROCESS.limit == Long.MAX_VALUE
+                ? OptionalLong.empty()
+                : OptionalLong.of(PROCESS.limit);
+    }
+
+    /** Counts the process's open descriptors. Returns 0 if there is no {@link #processLimit}. */
+    public static long countOpen() {
+        return Math.min(PROCESS.open.getAsLong(), PROCESS.limit);
     }
 
     synchronized boolean admit() {

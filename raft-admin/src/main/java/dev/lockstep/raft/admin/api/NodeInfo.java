@@ -26,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param elections up to 50 recent elections, newest first
  * @param memory the use of its memory budget; absent if it runs a release without one
  * @param pendingGroups up to 50 new groups that wait for other nodes to open them
+ * @param version the version of its Lockstep library; absent if it runs a release that does not
+ *     report one
  */
 public record NodeInfo(
         String cluster,
@@ -46,10 +48,55 @@ public record NodeInfo(
         List<TransferInfo> snapshotTransfers,
         List<Election> elections,
         @Nullable MemoryInfo memory,
-        List<String> pendingGroups) {
+        List<String> pendingGroups,
+        @Nullable String version) {
     /** Treats the list that an older node omits as empty. */
     public NodeInfo {
         pendingGroups = Objects.requireNonNullElse(pendingGroups, List.of());
+    }
+
+    /** Creates a report without a version. */
+    public NodeInfo(
+            String cluster,
+            String node,
+            long boot,
+            boolean live,
+            boolean ready,
+            List<String> problems,
+            boolean draining,
+            String disk,
+            int groups,
+            int leading,
+            int halted,
+            @Nullable GroupInfo onlyGroup,
+            List<String> connectedPeers,
+            Activity activity,
+            List<FaultInfo> faults,
+            List<TransferInfo> snapshotTransfers,
+            List<Election> elections,
+            @Nullable MemoryInfo memory,
+            List<String> pendingGroups) {
+        this(
+                cluster,
+                node,
+                boot,
+                live,
+                ready,
+                problems,
+                draining,
+                disk,
+                groups,
+                leading,
+                halted,
+                onlyGroup,
+                connectedPeers,
+                activity,
+                faults,
+                snapshotTransfers,
+                elections,
+                memory,
+                pendingGroups,
+                null);
     }
 
     /** Creates a report without pending groups. */

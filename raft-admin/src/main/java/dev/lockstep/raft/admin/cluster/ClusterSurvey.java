@@ -32,7 +32,8 @@ public final class ClusterSurvey {
     private final SharedCall<Survey> surveys;
     private volatile Map<String, GroupSafety> knownGroups = Map.of();
 
-    private record Survey(Map<String, NodeReport> reports, ClusterInfo info) {}
+    /** The reports of the nodes that responded, by node, and the conclusions from them. */
+    public record Survey(Map<String, NodeReport> reports, ClusterInfo info) {}
 
     public ClusterSurvey(
             RaftHost host,
@@ -48,6 +49,11 @@ public final class ClusterSurvey {
     /** Returns the cluster's current state. */
     public CompletableFuture<ClusterInfo> cluster() {
         return surveys.get().thenApply(Survey::info);
+    }
+
+    /** Returns the cluster's current state with the reports that it is based on. */
+    public CompletableFuture<Survey> current() {
+        return surveys.get();
     }
 
     /** Finds the nodes that have a group open: the leader first and witnesses last. */

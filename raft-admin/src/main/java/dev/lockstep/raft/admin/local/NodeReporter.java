@@ -225,7 +225,8 @@ public final class NodeReporter {
                 downloads,
                 recorder.elections(),
                 Descriptions.memory(status.memory()),
-                health.pending().stream().limit(MAX_LISTED).toList());
+                health.pending().stream().limit(MAX_LISTED).toList(),
+                RaftHost.libraryVersion());
     }
 
     /** Lists each active code once, because thousands of groups may have the same fault. */

@@ -247,6 +247,16 @@ public final class NettyTransport implements Transport {
         return tls == null ? List.of() : tls.trusted();
     }
 
+    /**
+     * Returns the certificate that this host now presents, followed by its issuers; empty without
+     * TLS or before the start.
+     */
+    public List<X509Certificate> certificateChain() {
+        TransportRuntime running = runtime;
+        TlsManager tls = running == null ? null : running.tls();
+        return tls == null ? List.of() : tls.chain();
+    }
+
     private TlsManager tls() {
         TransportRuntime running = runtime;
         TlsManager tls = running == null ? null : running.tls();

@@ -102,6 +102,16 @@ public final class ClientPortTls {
         return options;
     }
 
+    /** Returns the current certificate followed by its issuers; empty if there is none. */
+    public List<X509Certificate> chain() {
+        return current.source instanceof KeyMaterial material ? material.chain() : List.of();
+    }
+
+    /** Returns the CAs that are now trusted. */
+    public List<X509Certificate> trusted() {
+        return List.copyOf(current.trusted);
+    }
+
     /** Creates a JDK context that trusts the current CAs and presents no certificate. */
     public SSLContext trustOnlyContext() throws GeneralSecurityException, IOException {
         SSLContext context = SSLContext.getInstance("TLS");

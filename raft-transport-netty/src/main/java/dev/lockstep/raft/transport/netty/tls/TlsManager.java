@@ -186,6 +186,10 @@ public final class TlsManager {
         return current.material().notAfter();
     }
 
+    public List<X509Certificate> chain() {
+        return current.material().chain();
+    }
+
     public List<X509Certificate> trusted() {
         return List.copyOf(current.material().trusted());
     }
