@@ -9,6 +9,7 @@ module dev.lockstep.raft.core {
     requires static jdk.jfr;
     requires static org.jspecify;
 
+    exports dev.lockstep.raft.backup;
     exports dev.lockstep.raft.message;
     exports dev.lockstep.raft.model;
     exports dev.lockstep.raft.node;

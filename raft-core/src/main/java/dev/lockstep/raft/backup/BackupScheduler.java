@@ -103,7 +103,11 @@ final class BackupScheduler {
             if (!stopped) {
                 // The JDK's subclasses often have only a path as their message.
                 lastFailure = e.getClass() == IOException.class ? e.getMessage() : e.toString();
-                LOG.warn("{}: scheduled backup to {} failed: {}", node, policy.directory(), lastFailure);
+                LOG.warn(
+                        "{}: scheduled backup to {} failed: {}",
+                        node,
+                        policy.directory(),
+                        lastFailure);
             }
             return false;
         }

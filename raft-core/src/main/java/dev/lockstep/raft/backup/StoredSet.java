@@ -59,7 +59,10 @@ record StoredSet(Path parent, long number, Instant started, State state) {
             Path parent = Objects.requireNonNull(path.getParent());
             Instant started = TIME.parse(name.group(2), Instant::from);
             return List.of(State.values()).stream()
-                    .map(state -> new StoredSet(parent, Long.parseLong(name.group(1)), started, state))
+                    .map(
+                            state ->
+                                    new StoredSet(
+                                            parent, Long.parseLong(name.group(1)), started, state))
                     .filter(set -> set.path().equals(path))
                     .findFirst();
         } catch (DateTimeParseException e) {
@@ -76,7 +79,8 @@ record StoredSet(Path parent, long number, Instant started, State state) {
 
     Path path() {
         return parent.resolve(
-                String.format(Locale.ROOT, "%08d-%s%s", number, TIME.format(started), state.suffix));
+                String.format(
+                        Locale.ROOT, "%08d-%s%s", number, TIME.format(started), state.suffix));
     }
 
     /** Changes the state atomically and durably. */
@@ -125,7 +129,8 @@ record StoredSet(Path parent, long number, Instant started, State state) {
     /** Returns whether any group of this set has the given history. */
     boolean sharesHistory(Map<GroupId, UUID> histories) {
         return savedGroups().stream()
-                .anyMatch(group -> histories.containsKey(group) && has(group, histories.get(group)));
+                .anyMatch(
+                        group -> histories.containsKey(group) && has(group, histories.get(group)));
     }
 
     private boolean has(GroupId group, UUID history) {

@@ -247,6 +247,7 @@ public final class BackupSet implements Closeable {
             }
             groups.addAll(earlier.groups());
             warnings.addAll(earlier.warnings());
+            BackupFile.deleteUnfinished(directory, earlier.groups());
         }
         for (GroupId group : groups) {
             Path file = file(group);

@@ -20,6 +20,7 @@ import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.cluster.SharedCall;
 import dev.lockstep.raft.admin.local.ActivityRecorder;
+import dev.lockstep.raft.admin.local.BackupReporter;
 import dev.lockstep.raft.admin.local.NodeReporter;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
@@ -47,6 +48,7 @@ public final class AdminApi implements AutoCloseable {
             List.of(
                     "/v1/node",
                     "/v1/cluster",
+                    "/v1/backups",
                     GroupQueries.PAGE_PATH,
                     GroupQueries.DETAIL_PATH,
                     NodeReport.PATH,
@@ -120,6 +122,8 @@ public final class AdminApi implements AutoCloseable {
                     }
                     return switch (path) {
                         case "/v1/node" -> reports.get().thenApply(NodeReport::info);
+                        case "/v1/backups" ->
+                                CompletableFuture.completedFuture(BackupReporter.report(host));
                         case "/v1/cluster" -> survey.cluster();
                         case GroupQueries.PAGE_PATH -> queries.page(query);
                         case GroupQueries.DETAIL_PATH ->

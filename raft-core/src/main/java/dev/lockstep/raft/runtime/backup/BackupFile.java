@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.backup;
 
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Directories;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -13,10 +14,17 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /** Creates a backup file: writes it under a temporary name, syncs, verifies and then names it. */
 public final class BackupFile {
+    private static final Pattern UNFINISHED =
+            Pattern.compile("(.+)\\.backup\\.[0-9a-f]{8}\\.unfinished");
+
     private BackupFile() {}
 
     /** Writes the file's bytes. */
@@ -72,6 +80,17 @@ public final class BackupFile {
         }
         Directories.sync(directory);
         return new Saved(verified.header(), verified.bytes());
+    }
+
+    /** Deletes a killed writer's temporary files of a set's groups. The caller excludes writers. */
+    public static void deleteUnfinished(Path directory, Set<GroupId> groups) throws IOException {
+        Set<String> names = groups.stream().map(GroupId::name).collect(Collectors.toSet());
+        for (Path file : Directories.list(directory)) {
+            Matcher name = UNFINISHED.matcher(String.valueOf(file.getFileName()));
+            if (name.matches() && names.contains(name.group(1))) {
+                Files.deleteIfExists(file);
+            }
+        }
     }
 
     /** Uses a hard link, which unlike a rename fails atomically if the name is taken. */

@@ -21,7 +21,8 @@ import java.util.Map;
  * docs/internals/disk-format.md}. The caller excludes other writers.
  */
 public final class BackupJournal {
-    private static final String FILE = "backup-set.journal";
+    /** The name of the journal in the set's directory. */
+    public static final String FILE = "backup-set.journal";
 
     private final Path directory;
     private boolean nameDurable;

@@ -10,6 +10,9 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Excludes other writers of a backup set, in this process and in others. */
 public final class BackupSetLock implements Closeable {
+    /** The name of the lock file in the directory. */
+    public static final String FILE = ".backup-set.lock";
+
     /** Closing any channel of a file releases the process's lock, so a second one is not opened. */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -23,7 +26,7 @@ public final class BackupSetLock implements Closeable {
 
     /** Locks an existing directory, or fails if another writer has it. */
     public static BackupSetLock acquire(Path directory) throws IOException {
-        Path file = directory.toRealPath().resolve(".backup-set.lock");
+        Path file = directory.toRealPath().resolve(FILE);
         if (!HELD.add(file)) {
             throw inUse(directory);
         }
