@@ -240,6 +240,23 @@ public interface LogStore extends AutoCloseable {
         return null;
     }
 
+    /**
+     * The space on a volume.
+     *
+     * @param contents what the store keeps there: "log", "snapshot" or "log and snapshot"
+     * @param usableBytes an estimate of the free space
+     * @param totalBytes the volume's size, or 0 if its size and free space are unknown
+     */
+    record Volume(String contents, long usableBytes, long totalBytes) {}
+
+    /**
+     * Returns the space on each volume that the store uses. Must be thread-safe and write nothing;
+     * may block. The default returns none.
+     */
+    default List<Volume> volumes() throws IOException {
+        return List.of();
+    }
+
     /** Returns the durable record of peers' boots. The default is {@link PeerBoots#NONE}. */
     default PeerBoots peerBoots() {
         return PeerBoots.NONE;
