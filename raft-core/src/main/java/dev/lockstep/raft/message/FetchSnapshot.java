@@ -10,8 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param atLeast the lowest acceptable snapshot index
  * @param id the snapshot being downloaded, or {@code null} to start on any acceptable one
  * @param offset the number of bytes already received
+ * @param acceptsCompressed whether the reply may be a {@link CompressedChunk}. A transport that
+ *     does not carry that message must deliver {@code false}
  */
-public record FetchSnapshot(long atLeast, @Nullable SnapshotId id, long offset) implements Message {
+public record FetchSnapshot(
+        long atLeast, @Nullable SnapshotId id, long offset, boolean acceptsCompressed)
+        implements Message {
     public FetchSnapshot {
         Terms.checkIndex("atLeast", atLeast);
         if (offset < 0 || (id == null ? offset > 0 : offset >= id.bytes())) {
@@ -21,6 +25,11 @@ public record FetchSnapshot(long atLeast, @Nullable SnapshotId id, long offset) 
                             + " is invalid for "
                             + (id == null ? "a new download" : "snapshot " + id));
         }
+    }
+
+    /** Requests a plain chunk. */
+    public FetchSnapshot(long atLeast, @Nullable SnapshotId id, long offset) {
+        this(atLeast, id, offset, false);
     }
 
     @Override

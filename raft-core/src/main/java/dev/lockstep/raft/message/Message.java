@@ -24,6 +24,7 @@ public sealed interface Message
                 InstallPosition,
                 FetchSnapshot,
                 SnapshotChunk,
+                CompressedChunk,
                 FetchEntry,
                 EntryCopy,
                 RequestSleep,

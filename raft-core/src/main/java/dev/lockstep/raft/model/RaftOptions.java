@@ -55,6 +55,8 @@ import java.time.Duration;
  *     Default: 500
  * @param sleepAfter the idle time after which a group becomes quiescent. Default: zero (never)
  * @param electionPriority the preference for this replica as leader, from 0 to 100. Default: 100
+ * @param snapshotCompression whether snapshot transfers are compressed between replicas that both
+ *     enable it. Default: {@code false}
  */
 public record RaftOptions(
         Duration electionTimeout,
@@ -83,7 +85,8 @@ public record RaftOptions(
         boolean leaseReads,
         int clockDriftPpm,
         Duration sleepAfter,
-        int electionPriority) {
+        int electionPriority,
+        boolean snapshotCompression) {
     /**
      * The value of {@code snapshotBytes} that scales the interval with the state. A snapshot is due
      * after at least 64 MiB of log, once the commands add up to the size of the last snapshot. The
@@ -125,6 +128,66 @@ public record RaftOptions(
                     500,
                     Duration.ZERO,
                     100);
+
+    /** Creates options without snapshot compression. Prefer {@link #with}. */
+    public RaftOptions(
+            Duration electionTimeout,
+            Duration heartbeatInterval,
+            Duration proposalTimeout,
+            int maxPayloadBytes,
+            int maxAppendBytes,
+            int maxInflightMessages,
+            int maxInflightBytes,
+            int maxUncommittedBytes,
+            int maxUnappliedBytes,
+            int maxApplyingBytes,
+            int cacheBytes,
+            int hostCacheBytes,
+            int maxPendingBytes,
+            int hostPendingBytes,
+            int snapshotBytes,
+            int snapshotEntries,
+            int keptLogBytes,
+            int snapshotChunkBytes,
+            boolean snapshotsFromFollowers,
+            Duration sessionTimeout,
+            int maxSessions,
+            int maxSessionAnswers,
+            int compareStateEvery,
+            boolean leaseReads,
+            int clockDriftPpm,
+            Duration sleepAfter,
+            int electionPriority) {
+        this(
+                electionTimeout,
+                heartbeatInterval,
+                proposalTimeout,
+                maxPayloadBytes,
+                maxAppendBytes,
+                maxInflightMessages,
+                maxInflightBytes,
+                maxUncommittedBytes,
+                maxUnappliedBytes,
+                maxApplyingBytes,
+                cacheBytes,
+                hostCacheBytes,
+                maxPendingBytes,
+                hostPendingBytes,
+                snapshotBytes,
+                snapshotEntries,
+                keptLogBytes,
+                snapshotChunkBytes,
+                snapshotsFromFollowers,
+                sessionTimeout,
+                maxSessions,
+                maxSessionAnswers,
+                compareStateEvery,
+                leaseReads,
+                clockDriftPpm,
+                sleepAfter,
+                electionPriority,
+                false);
+    }
 
     public RaftOptions {
         atLeast("electionTimeout", electionTimeout, Duration.ofMillis(10));
@@ -244,6 +307,7 @@ public record RaftOptions(
         private int clockDriftPpm;
         private Duration sleepAfter;
         private int electionPriority;
+        private boolean snapshotCompression;
 
         private Builder(RaftOptions from) {
             electionTimeout = from.electionTimeout;
@@ -273,6 +337,7 @@ public record RaftOptions(
             clockDriftPpm = from.clockDriftPpm;
             sleepAfter = from.sleepAfter;
             electionPriority = from.electionPriority;
+            snapshotCompression = from.snapshotCompression;
         }
 
         /**
@@ -440,6 +505,15 @@ public record RaftOptions(
         }
 
         /**
+         * Sets whether snapshot transfers are compressed. Both the sender and the receiver must
+         * enable it. Stored snapshots are not affected. Default: {@code false}.
+         */
+        public Builder snapshotCompression(boolean value) {
+            snapshotCompression = value;
+            return this;
+        }
+
+        /**
          * Sets the idle time after which a client session expires. It is measured by log
          * timestamps, and should be well above {@code proposalTimeout}. Open sessions send
          * keepalives automatically. Default: 10 min.
@@ -549,7 +623,8 @@ public record RaftOptions(
                     leaseReads,
                     clockDriftPpm,
                     sleepAfter,
-                    electionPriority);
+                    electionPriority,
+                    snapshotCompression);
         }
     }
 }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.spi;
 
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
@@ -33,6 +34,8 @@ public enum Lane {
                 || message instanceof EntryCopy) {
             return LOG;
         }
-        return message instanceof SnapshotChunk ? SNAPSHOT : CONTROL;
+        return message instanceof SnapshotChunk || message instanceof CompressedChunk
+                ? SNAPSHOT
+                : CONTROL;
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
@@ -14,6 +15,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.SnapshotId;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -30,12 +32,15 @@ class LaneTest {
                     new ForwardProposal(1, 1, Payload.EMPTY),
                     new ProposalReply(1, 1, ProposalReply.Outcome.DONE, 1, Payload.EMPTY),
                     new EntryCopy(ENTRY),
-                    SnapshotChunk.NONE);
+                    SnapshotChunk.NONE,
+                    new CompressedChunk(
+                            new SnapshotId(ENTRY.position(), 9, 0), 0, 9, Payload.of("zlib")));
 
     @Test
     void nothingThatCarriesACommandOrAnAnswerIsControl() {
         assertThat(LARGE.stream().map(Lane::of))
-                .containsExactly(Lane.LOG, Lane.LOG, Lane.LOG, Lane.LOG, Lane.SNAPSHOT);
+                .containsExactly(
+                        Lane.LOG, Lane.LOG, Lane.LOG, Lane.LOG, Lane.SNAPSHOT, Lane.SNAPSHOT);
         Set<Class<?>> carriers = new HashSet<>();
         for (Class<?> kind : Message.class.getPermittedSubclasses()) {
             boolean carries =

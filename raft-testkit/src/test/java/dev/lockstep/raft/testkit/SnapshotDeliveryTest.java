@@ -2,6 +2,9 @@ package dev.lockstep.raft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.message.CompressedChunk;
+import dev.lockstep.raft.message.FetchSnapshot;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -12,13 +15,13 @@ import dev.lockstep.raft.node.GroupReport;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.FileStorage;
 import dev.lockstep.raft.testkit.disk.SimulatedDisk;
-import dev.lockstep.raft.testkit.net.MessageCodec;
 import dev.lockstep.raft.testkit.net.SimulatedNetwork;
 import dev.lockstep.raft.testkit.sim.MachineClock;
 import dev.lockstep.raft.testkit.sim.SchedulingDelays;
@@ -28,10 +31,13 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,12 +57,16 @@ class SnapshotDeliveryTest {
                     .build();
 
     private final VirtualTime time = new VirtualTime(1);
-    private final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
+    private final SimulatedNetwork network = new SimulatedNetwork(time, this::inTransit);
     private final Disk[] disks = new Disk[3];
     private final RaftGroup[] groups = new RaftGroup[3];
     private RaftOptions options = OPTIONS;
     private int stateBytes = STATE_BYTES;
     private int unableToSnapshot = -1;
+    private Set<Integer> compressing = Set.of();
+    private UnaryOperator<Message> link = message -> message;
+    private final List<Long> plainOffsets = new ArrayList<>();
+    private final List<Long> compressedOffsets = new ArrayList<>();
 
     enum Damage {
         DELETED,
@@ -139,6 +149,83 @@ class SnapshotDeliveryTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"0,2,true", "0,1,false", "1,2,false"})
+    void chunksAreCompressedOnlyIfBothSidesEnableIt(int one, int other, boolean compressed)
+            throws IOException {
+        compressing = Set.of(one, other);
+        startWithLaggingFollower(false);
+        network.mendAll();
+        assertCatchesUpUnder(0);
+        assertThat(compressed ? compressedOffsets : plainOffsets)
+                .hasSizeGreaterThanOrEqualTo(16)
+                .doesNotHaveDuplicates();
+        assertThat(compressed ? plainOffsets : compressedOffsets)
+                .allMatch(offset -> offset >= STATE_BYTES);
+    }
+
+    /** A released host neither sends the request's flag nor reads it. */
+    @Test
+    void transferResumesPlainAfterAReconnectWithoutCompression() throws IOException {
+        compressing = Set.of(0, 2);
+        startWithLaggingFollower(false);
+        beginTransfer();
+        network.disconnect(node(0), node(2), "downgraded");
+        link =
+                message ->
+                        message instanceof FetchSnapshot request
+                                ? new FetchSnapshot(
+                                        request.atLeast(), request.id(), request.offset())
+                                : message;
+        assertCatchesUpUnder(0);
+        assertThat(compressedOffsets).contains(0L);
+        assertThat(plainOffsets).hasSizeGreaterThan(8).doesNotContain(0L);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0", "8192"})
+    void corruptCompressedChunksAreFetchedAgainPlain(long from) throws IOException {
+        compressing = Set.of(0, 2);
+        link =
+                message -> {
+                    if (message instanceof CompressedChunk chunk && chunk.offset() >= from) {
+                        byte[] bytes = chunk.deflated().toByteArray();
+                        bytes[bytes.length - 1] ^= 1;
+                        return new CompressedChunk(
+                                chunk.id(),
+                                chunk.offset(),
+                                chunk.plainBytes(),
+                                Payload.wrap(bytes));
+                    }
+                    return message;
+                };
+        startWithLaggingFollower(false);
+        network.mendAll();
+        assertCatchesUpUnder(0);
+        assertThat(compressedOffsets).contains(from);
+        assertThat(plainOffsets).contains(from).allMatch(offset -> offset >= from);
+    }
+
+    @Test
+    void fileChecksumCoversCompressedChunks() throws IOException {
+        compressing = Set.of(0, 2);
+        startWithLaggingFollower(false);
+        damage(0, Damage.CORRUPT);
+        network.mendAll();
+        assertCatchesUpUnder(0);
+        assertThat(compressedOffsets).filteredOn(offset -> offset == 0).hasSizeGreaterThan(1);
+    }
+
+    private Envelope inTransit(Envelope envelope, NodeId to) {
+        Message message = link.apply(envelope.message());
+        if (message instanceof CompressedChunk chunk) {
+            compressedOffsets.add(chunk.offset());
+        } else if (message instanceof SnapshotChunk chunk && chunk.id() != null) {
+            plainOffsets.add(chunk.offset());
+        }
+        return new Envelope(envelope.group(), envelope.from(), message);
+    }
+
     /** Measures the second half, after the transport's slow start. */
     @Tag("slow")
     @ParameterizedTest
@@ -212,7 +299,8 @@ class SnapshotDeliveryTest {
                         .seed(i)
                         .coreThreads(1)
                         .applyThreads(1)
-                        .options(options)
+                        .options(
+                                options.with().snapshotCompression(compressing.contains(i)).build())
                         .start();
         SimulatedStore store = new SimulatedStore(time.random().fork("store"), time.sometimes());
         groups[i] =

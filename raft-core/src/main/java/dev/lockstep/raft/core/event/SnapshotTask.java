@@ -56,14 +56,26 @@ public sealed interface SnapshotTask {
      * Sends a chunk of the snapshot at a position, or a response that it does not exist.
      *
      * @param wanted the required file, or null for any at that position
+     * @param compress whether the chunk may be sent compressed
      */
     record SendChunk(
             ReplicaId to,
             LogPosition position,
             @Nullable SnapshotId wanted,
             long offset,
-            int maxBytes)
+            int maxBytes,
+            boolean compress)
             implements SnapshotTask {
+        /** Sends a plain chunk. */
+        public SendChunk(
+                ReplicaId to,
+                LogPosition position,
+                @Nullable SnapshotId wanted,
+                long offset,
+                int maxBytes) {
+            this(to, position, wanted, offset, maxBytes, false);
+        }
+
         @Override
         public void runOn(Runner runner) {
             runner.sendChunk(this);

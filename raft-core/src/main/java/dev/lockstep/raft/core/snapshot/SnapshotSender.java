@@ -114,6 +114,7 @@ public final class SnapshotSender {
                         found.position(),
                         request.id(),
                         request.offset(),
-                        env.options().snapshotChunkBytes()));
+                        env.options().snapshotChunkBytes(),
+                        request.acceptsCompressed() && env.options().snapshotCompression()));
     }
 }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
@@ -58,6 +59,8 @@ public final class InboundLimiter {
             bytes += reply.result().size();
         } else if (message instanceof EntryCopy copy) {
             bytes += copy.entry().weightBytes();
+        } else if (message instanceof CompressedChunk chunk) {
+            bytes += chunk.deflated().size();
         }
         return bytes;
     }

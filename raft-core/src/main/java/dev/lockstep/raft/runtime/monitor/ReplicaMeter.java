@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.monitor;
 
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
@@ -52,6 +53,8 @@ public final class ReplicaMeter {
             metrics.entriesSent(group, to.node(), entries.size(), bytes);
         } else if (message instanceof SnapshotChunk chunk && chunk.bytes().size() > 0) {
             metrics.snapshotSent(group, to.node(), chunk.bytes().size());
+        } else if (message instanceof CompressedChunk chunk) {
+            metrics.snapshotSent(group, to.node(), chunk.deflated().size());
         }
     }
 

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
@@ -335,8 +336,8 @@ public final class Replica implements SnapshotOwner {
     }
 
     @Override
-    public void sendChunk(ReplicaId to, SnapshotChunk chunk) {
-        messages.sendChunk(to, chunk);
+    public void sendChunk(ReplicaId to, SnapshotChunk chunk, Message encoded) {
+        messages.sendChunk(to, chunk, encoded);
     }
 
     @Override

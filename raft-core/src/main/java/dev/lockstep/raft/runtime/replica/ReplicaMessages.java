@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchSnapshot;
@@ -128,11 +129,12 @@ final class ReplicaMessages {
             if (replica.meter != null) {
                 replica.meter.received(from, message);
             }
-            Event received = new Event.Received(from, message);
             if (message instanceof SnapshotChunk chunk) {
-                replica.download.received(chunk, () -> replica.step(received));
+                replica.snapshots.inflater().received(from, chunk);
+            } else if (message instanceof CompressedChunk chunk) {
+                replica.snapshots.inflater().received(from, chunk);
             } else {
-                replica.step(received);
+                replica.step(new Event.Received(from, message));
             }
             if (message instanceof FoundingState state) {
                 replica.peerList.received(from.node(), state);
@@ -153,8 +155,14 @@ final class ReplicaMessages {
     }
 
     void send(Effect.Send effect) {
-        if (effect.message() instanceof FetchSnapshot
-                && !replica.download.mayRequest(effect.to().node())) {
+        if (effect.message() instanceof FetchSnapshot request) {
+            if (replica.download.mayRequest(effect.to().node())) {
+                send(
+                        effect.to(),
+                        replica.options.snapshotCompression()
+                                ? replica.snapshots.inflater().acceptCompressed(request)
+                                : request);
+            }
             return;
         }
         replica.logTime.beforeSending(effect.to(), effect.message());
@@ -179,13 +187,13 @@ final class ReplicaMessages {
         return send(to, message);
     }
 
-    void sendChunk(ReplicaId to, SnapshotChunk chunk) {
+    void sendChunk(ReplicaId to, SnapshotChunk chunk, Message encoded) {
         if (!replica.isStopped()) {
             if (uploads == null) {
                 uploads =
                         new Uploads(replica.core.self().node(), replica.options.electionTimeout());
             }
-            if (send(to, chunk)) {
+            if (send(to, encoded)) {
                 uploads.sent(to.node(), chunk, replica.host.clock().nanoTime());
             }
             replica.turn.schedule(); // so that the network is flushed

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.snapshot;
 
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.Payload;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A receiver does not report corruption: it starts again. A file is therefore verified before it
  * is sent to the same peer a second time.
+ *
+ * <p>Chunks are compressed on the loop that verifies files, because the read loop also reads the
+ * log for lagging followers.
  */
 final class ChunkReader {
     private static final int VERIFY_STEP_BYTES = 256 << 10;
@@ -61,7 +65,7 @@ final class ChunkReader {
     }
 
     void send(SnapshotTask.SendChunk task) {
-        memory.chunks.acquire(task.maxBytes(), () -> readLoop.execute(() -> serveAdmitted(task)));
+        memory.chunks.acquire(memoryBytes(task), () -> readLoop.execute(() -> serveAdmitted(task)));
     }
 
     private void serveAdmitted(SnapshotTask.SendChunk task) {
@@ -70,7 +74,22 @@ final class ChunkReader {
                 serve(task);
             }
         } finally { // runs after the response, which was posted first
-            replica.post(() -> memory.chunks.release(task.maxBytes()));
+            inOrder(task, () -> replica.post(() -> memory.chunks.release(memoryBytes(task))));
+        }
+    }
+
+    private static long memoryBytes(SnapshotTask.SendChunk task) {
+        return task.compress()
+                ? 2L * task.maxBytes() + ChunkCompression.DEFLATER_BYTES
+                : task.maxBytes();
+    }
+
+    /** Runs an action after the chunks that are being compressed, which it must not overtake. */
+    private void inOrder(SnapshotTask.SendChunk task, Runnable action) {
+        if (task.compress()) {
+            verifyLoop.execute(action);
+        } else {
+            action.run();
         }
     }
 
@@ -135,7 +154,13 @@ final class ChunkReader {
     }
 
     private void respond(SnapshotTask.SendChunk task, SnapshotChunk chunk) {
-        replica.post(() -> replica.sendChunk(task.to(), chunk));
+        inOrder(
+                task,
+                () -> {
+                    Message encoded =
+                            task.compress() && !ended ? ChunkCompression.deflate(chunk) : chunk;
+                    replica.post(() -> replica.sendChunk(task.to(), chunk, encoded));
+                });
     }
 
     private void lost(SnapshotTask.SendChunk task, Exception cause) {

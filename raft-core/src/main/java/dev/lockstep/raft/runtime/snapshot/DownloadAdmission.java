@@ -89,7 +89,7 @@ public final class DownloadAdmission {
     }
 
     /** Passes a response to the core, unless there is no memory for it. */
-    public void received(SnapshotChunk chunk, Runnable deliver) {
+    void received(SnapshotChunk chunk, Runnable deliver) {
         SnapshotId id = chunk.id();
         if (id != null) {
             Reservation held = reservation;
@@ -137,6 +137,11 @@ public final class DownloadAdmission {
 
     private long reservedBytes() {
         return (long) options.snapshotChunkBytes() + SnapshotMemory.FILE_BYTES;
+    }
+
+    /** Returns the memory that is reserved for chunks, or 0 without a reservation. */
+    long windowBytes() {
+        return reservation == null ? 0 : windowBytes(reservation);
     }
 
     private long windowBytes(Reservation held) {

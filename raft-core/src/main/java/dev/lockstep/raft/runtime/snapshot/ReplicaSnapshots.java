@@ -42,6 +42,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final Executor writeLoop;
     private final ChunkTransfer chunks;
     private final ChunkReader reader;
+    private final ChunkInflater inflater;
     private final BackupSnapshots backups;
     private final RaftListener listener;
     private final SnapshotWaiters waiters = new SnapshotWaiters();
@@ -73,6 +74,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.writeLoop = writeLoop;
         Executor receiving = receiveLoop::execute;
         this.chunks = new ChunkTransfer(group, replica, log, store, receiving, download);
+        this.inflater = new ChunkInflater(group, replica, log, memory, receiving, download);
         this.reader =
                 new ChunkReader(
                         group, replica, store, memory, readLoop::execute, receiving, this::lost);
@@ -314,6 +316,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     // ---- transferring ----
+
+    /** Returns the recipient of incoming chunks. */
+    public ChunkInflater inflater() {
+        return inflater;
+    }
 
     @Override
     public void sendChunk(SnapshotTask.SendChunk task) {

@@ -22,6 +22,9 @@ public final class SnapshotMemory {
      */
     final MemoryBudget.Account writes;
 
+    /** Incoming chunks that wait to be inflated, in both forms. */
+    final MemoryBudget.Account inflations;
+
     private final MemoryBudget budget;
     private final Map<NodeId, MemoryQueue> downloads = new ConcurrentHashMap<>();
 
@@ -30,6 +33,7 @@ public final class SnapshotMemory {
         this.chunks = new MemoryQueue(newAccount());
         this.verifications = new MemoryQueue(newAccount());
         this.writes = newAccount();
+        this.inflations = newAccount();
     }
 
     /**

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.snapshot;
 
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
@@ -16,8 +17,10 @@ public interface SnapshotOwner {
     /** Halts the replica. */
     void fail(Fault fault);
 
-    /** Sends a chunk, unless the replica has stopped. */
-    void sendChunk(ReplicaId to, SnapshotChunk chunk);
+    /**
+     * Sends a chunk as {@code encoded}, which may be compressed, unless the replica has stopped.
+     */
+    void sendChunk(ReplicaId to, SnapshotChunk chunk, Message encoded);
 
     /** Reports that the snapshot at the index has been restored. Called on the apply thread. */
     void restored(long index);

@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -99,6 +100,8 @@ final class SampleMessages {
                                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1),
                                 in(Lane.SNAPSHOT, 1000),
                                 SnapshotChunk.NONE,
+                                new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
+                                new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
                                 new FetchEntry(POSITION),
                                 new EntryCopy(entries.get(0)),
                                 new RequestSleep(TERM, POSITION, INDEX),

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.testkit.net;
 
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -19,6 +20,9 @@ final class PayloadBytes {
         }
         if (message instanceof ForwardProposal proposal) {
             return proposal.payload().size();
+        }
+        if (message instanceof CompressedChunk chunk) {
+            return chunk.deflated().size();
         }
         return message instanceof SnapshotChunk chunk ? chunk.bytes().size() : 0;
     }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -157,6 +158,9 @@ public final class Samples {
             case 31 -> new LogTimeReply(number(random), number(random), random.nextBoolean());
             case 32 -> new RequestAttributes(number(random), number(random));
             case 33 -> new AttributesReply(number(random), Map.of("a", "é" + index, "b", "x"));
+            case 34 ->
+                    new CompressedChunk(
+                            snapshot(random), random.nextInt(1_000), 9, Payload.of("zlib"));
             default -> throw new IllegalArgumentException("no sample for kind " + kind);
         };
     }

@@ -84,7 +84,8 @@ final class CatchUpFormats {
                                         w.getPositionIndex(),
                                         w.getFileBytes(),
                                         w.getChecksum()),
-                                w.getOffset()));
+                                w.getOffset(),
+                                w.getAcceptsCompressed()));
         formats.generated(
                 Wire.Envelope.INSTALL_POSITION_FIELD_NUMBER,
                 InstallPosition.class,
@@ -117,7 +118,10 @@ final class CatchUpFormats {
                     .setFileBytes(id.bytes())
                     .setChecksum(Integer.toUnsignedLong(id.checksum()));
         }
-        return wire.setAtLeast(message.atLeast()).setOffset(message.offset()).build();
+        return wire.setAtLeast(message.atLeast())
+                .setOffset(message.offset())
+                .setAcceptsCompressed(message.acceptsCompressed())
+                .build();
     }
 
     /** A file size of 0 means that the message names no snapshot. */

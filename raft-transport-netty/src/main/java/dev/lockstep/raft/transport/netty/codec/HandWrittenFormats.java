@@ -6,6 +6,7 @@ import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
 import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
@@ -194,10 +195,7 @@ final class HandWrittenFormats {
                 (m, out) -> {
                     SnapshotId id = m.id();
                     if (id != null) {
-                        out.varint(1, id.position().term());
-                        out.varint(2, id.position().index());
-                        out.varint(3, id.bytes());
-                        out.varint(4, Integer.toUnsignedLong(id.checksum()));
+                        writeSnapshotId(id, out);
                     }
                     out.varint(5, m.offset());
                     out.payload(6, m.bytes());
@@ -208,6 +206,42 @@ final class HandWrittenFormats {
                                         in.number(1), in.number(2), in.number(3), in.number(4)),
                                 in.number(5),
                                 in.payload()));
+        formats.flat(
+                Wire.Envelope.COMPRESSED_CHUNK_FIELD_NUMBER,
+                CompressedChunk.class,
+                new FieldReader(
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_VARINT,
+                        WIRETYPE_LENGTH_DELIMITED,
+                        WIRETYPE_VARINT),
+                (m, out) -> {
+                    writeSnapshotId(m.id(), out);
+                    out.varint(5, m.offset());
+                    out.payload(6, m.deflated());
+                    out.varint(7, m.plainBytes());
+                },
+                HandWrittenFormats::readCompressedChunk);
+    }
+
+    private static void writeSnapshotId(SnapshotId id, FieldSink out) {
+        out.varint(1, id.position().term());
+        out.varint(2, id.position().index());
+        out.varint(3, id.bytes());
+        out.varint(4, Integer.toUnsignedLong(id.checksum()));
+    }
+
+    private static CompressedChunk readCompressedChunk(FieldReader in) {
+        SnapshotId id =
+                CatchUpFormats.snapshotId(in.number(1), in.number(2), in.number(3), in.number(4));
+        long plainBytes = in.number(7);
+        if (id == null || plainBytes != (int) plainBytes) {
+            throw new IllegalArgumentException(
+                    "a compressed chunk of " + plainBytes + " bytes is invalid for snapshot " + id);
+        }
+        return new CompressedChunk(id, in.number(5), (int) plainBytes, in.payload());
     }
 
     private static FieldReader varints(int count) {

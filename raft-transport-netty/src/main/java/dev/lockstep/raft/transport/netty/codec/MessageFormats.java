@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * messages, so create it off the event loop.
  */
 public final class MessageFormats {
-    private static final int HIGHEST_FIELD = Wire.Envelope.ATTRIBUTES_REPLY_FIELD_NUMBER;
+    private static final int HIGHEST_FIELD = Wire.Envelope.COMPRESSED_CHUNK_FIELD_NUMBER;
 
     private final Map<Class<?>, Numbered<?>> byClass = new HashMap<>();
     private final @Nullable MessageFormat<?>[] byField = new MessageFormat<?>[HIGHEST_FIELD + 1];

@@ -7,6 +7,7 @@ import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
 import dev.lockstep.raft.message.AttributesReply;
+import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
 import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchEntry;
@@ -284,6 +285,9 @@ class GoldenBytesTest {
         messages.put("FetchSnapshot.resumed", new FetchSnapshot(290, snapshot, 4096));
         messages.put("SnapshotChunk", new SnapshotChunk(snapshot, 4096, Payload.of("state")));
         messages.put("SnapshotChunk.none", SnapshotChunk.NONE);
+        messages.put("FetchSnapshot.compressed", new FetchSnapshot(290, null, 0, true));
+        messages.put(
+                "CompressedChunk", new CompressedChunk(snapshot, 4096, 900, Payload.of("zlib")));
         messages.put("FetchEntry", new FetchEntry(at));
         messages.put("CountCopies", new CountCopies(9, 300));
         messages.put("RequestAttributes", new RequestAttributes(9, 7));
