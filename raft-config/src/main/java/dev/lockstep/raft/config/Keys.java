@@ -50,6 +50,7 @@ final class Keys {
                     key("snapshot-entries", (b, v) -> b.snapshotEntries(integer(v))),
                     key("kept-log-bytes", (b, v) -> b.keptLogBytes(intBytes(v))),
                     key("snapshot-chunk-bytes", (b, v) -> b.snapshotChunkBytes(intBytes(v))),
+                    key("snapshot-compression", (b, v) -> b.snapshotCompression(bool(v))),
                     key("snapshots-from-followers", (b, v) -> b.snapshotsFromFollowers(bool(v))),
                     key("session-timeout", (b, v) -> b.sessionTimeout(duration(v))),
                     key("max-sessions", (b, v) -> b.maxSessions(integer(v))),
