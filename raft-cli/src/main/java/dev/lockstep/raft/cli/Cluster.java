@@ -103,6 +103,18 @@ final class Cluster {
         return view;
     }
 
+    /** Like {@link #group}, but without a leader prefers a replica that knows the members. */
+    GroupView groupWithMembers(String group) {
+        GroupView view = group(group);
+        return view.detail().status().members() != null
+                ? view
+                : new GroupView(
+                        read(
+                                "/v1/group?name=" + group,
+                                GroupDetail.class,
+                                detail -> detail.status().members() != null));
+    }
+
     /** Returns a node's own report on its replica of a group, if it has the group open. */
     Optional<GroupInfo> replica(String node, String group) {
         return askDirectly(node, group)

@@ -3,6 +3,7 @@ package dev.lockstep.raft.cli;
 import dev.lockstep.raft.model.GroupId;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -13,6 +14,9 @@ import picocli.CommandLine.Option;
 /** Sends requests about one coordination group to a member that can serve them. */
 final class CoordinationGroup {
     private static final String DEFAULT_NAME = "coordination";
+
+    /** As long as a member waits for a read, and several times the default election timeout. */
+    private static final Duration LEADER_WAIT = Duration.ofSeconds(5);
 
     /** The option that chooses the group. */
     static final class Selection {
@@ -35,7 +39,7 @@ final class CoordinationGroup {
     /** The member that served the last request. */
     private @Nullable String member;
 
-    private Consumer<CommandException> onRetry = failure -> {};
+    private @Nullable Consumer<CommandException> onRetry;
 
     private CoordinationGroup(Cluster cluster, String name) {
         this.cluster = cluster;
@@ -59,7 +63,10 @@ final class CoordinationGroup {
         return GroupId.of(names.get(0)).name();
     }
 
-    /** Sets a listener for the failures after which another member may be tried. */
+    /**
+     * Sets a listener for the failures after which another member may be tried. Requests then keep
+     * trying while the group has no leader, since the user is told of the delay.
+     */
     void onRetry(Consumer<CommandException> listener) {
         onRetry = listener;
     }
@@ -85,18 +92,19 @@ final class CoordinationGroup {
     }
 
     private <T> T call(Function<String, T> request) {
+        long startNanos = System.nanoTime();
         return cluster.retrying(
                 () -> {
                     String last = member;
                     if (last == null) {
-                        return callAnyMember(request);
+                        return callAnyMember(request, startNanos);
                     }
                     member = null;
                     try {
                         return callMember(last, request);
                     } catch (CommandException e) {
                         rethrowIfFinal(e);
-                        return callAnyMember(request);
+                        return callAnyMember(request, startNanos);
                     }
                 });
     }
@@ -104,8 +112,11 @@ final class CoordinationGroup {
     /**
      * Reports the first failure, unless it only says that a node is down and a later one says more.
      */
-    private <T> T callAnyMember(Function<String, T> request) {
+    private <T> T callAnyMember(Function<String, T> request, long startNanos) {
         GroupView view = cluster.group(name);
+        if (onRetry == null) {
+            requireLeader(view, startNanos);
+        }
         CommandException failure = null;
         for (String node : view.fullReplicas(cluster.contact())) {
             try {
@@ -121,6 +132,18 @@ final class CoordinationGroup {
         throw Objects.requireNonNull(failure);
     }
 
+    /** Without a leader, each member in turn would hold the request until it timed out. */
+    private void requireLeader(GroupView view, long startNanos) {
+        try {
+            view.leader();
+        } catch (CommandException e) {
+            throw new CommandException(
+                    e.exit,
+                    "group " + name + ": " + e.getMessage(),
+                    System.nanoTime() - startNanos < LEADER_WAIT.toNanos());
+        }
+    }
+
     private <T> T callMember(String node, Function<String, T> request) {
         T response = request.apply(node);
         member = node;
@@ -132,6 +155,8 @@ final class CoordinationGroup {
         if (!e.retryable && !e.unsupported && e.exit != Exit.UNREACHABLE) {
             throw e;
         }
-        onRetry.accept(e);
+        if (onRetry != null) {
+            onRetry.accept(e);
+        }
     }
 }

@@ -9,9 +9,16 @@ final class Deadline {
     private final long startNanos = System.nanoTime();
     private final Duration limit;
     private long pauseMillis = 25;
+    private long maxPauseMillis = MAX_PAUSE_MILLIS;
 
     Deadline(Duration limit) {
         this.limit = limit;
+    }
+
+    /** Replaces the growing pause with a fixed one. */
+    void pauseFor(long millis) {
+        pauseMillis = millis;
+        maxPauseMillis = millis;
     }
 
     /** Waits before the next attempt, or returns false if the time is up. */
@@ -26,7 +33,7 @@ final class Deadline {
             Thread.currentThread().interrupt();
             return false;
         }
-        pauseMillis = Math.min(2 * pauseMillis, MAX_PAUSE_MILLIS);
+        pauseMillis = Math.min(2 * pauseMillis, maxPauseMillis);
         return true;
     }
 }

@@ -15,6 +15,11 @@ record GroupView(GroupDetail detail) {
         return detail.status().role().equals("LEADER");
     }
 
+    /** Returns whether the replica still waits for the group's bootstrap, or to join the group. */
+    boolean isPending() {
+        return detail.status().members() == null && !detail.status().role().equals("HALTED");
+    }
+
     /** Returns the leader, or fails with a retryable error. */
     String leader() {
         String leader = detail.status().leader();

@@ -17,12 +17,18 @@ import org.jspecify.annotations.Nullable;
  * conditional on its index, so a rerun continues where an earlier run stopped.
  */
 final class MemberChange {
+    /** A leader promotes a learner after four heartbeats at the earliest, 400 ms by default. */
+    private static final long PROMOTION_POLL_MILLIS = 250;
+
     private final Cluster cluster;
     private final Output output;
     private final String group;
     private GroupView view;
     private Members members;
     private boolean changed;
+
+    /** Whether the view was just read, and no step has been planned from it. */
+    private boolean fresh = true;
 
     MemberChange(Cluster cluster, Output output, String group) {
         this.cluster = cluster;
@@ -119,6 +125,10 @@ final class MemberChange {
     /** Waits until the node keeps up with the leader and, unless it is a learner, votes. */
     void awaitCatchUp(String node) {
         Deadline deadline = cluster.deadline();
+        if (members.joining().contains(node)) {
+            deadline.pauseFor(PROMOTION_POLL_MILLIS);
+            deadline.pause();
+        }
         String state;
         try (Progress progress = output.progress(node + " in " + group)) {
             do {
@@ -204,7 +214,10 @@ final class MemberChange {
         members =
                 cluster.retrying(
                         () -> {
-                            refresh();
+                            if (!fresh) {
+                                refresh();
+                            }
+                            fresh = false;
                             List<MemberStep> steps = plan.get();
                             return steps.isEmpty() ? members : send(steps);
                         });
@@ -242,6 +255,7 @@ final class MemberChange {
     private void refresh() {
         view = settled(cluster.group(group), members.index());
         members = view.members();
+        fresh = true;
     }
 
     private static GroupView settled(GroupView view, long minimumIndex) {

@@ -45,7 +45,14 @@ final class MembersCommand {
                     groups.concurrency(GroupSelection.MAX_CONCURRENCY),
                     (group, own) -> {
                         List<List<?>> rows = new ArrayList<>();
-                        GroupView view = cluster.group(group);
+                        rowsByGroup.put(group, rows);
+                        GroupView view = cluster.groupWithMembers(group);
+                        if (view.isPending()) {
+                            String node = view.detail().status().node();
+                            rows.add(List.of(group, node, "-", "pending", "-"));
+                            return new MemberChange.Result(
+                                    group, false, null, List.of(), List.of(), List.of());
+                        }
                         Members members = view.members();
                         String leader = view.detail().status().leader();
                         Set<String> nodes = new TreeSet<>(members.voters());
@@ -65,7 +72,6 @@ final class MembersCommand {
                                             peer.map(each -> Long.toString(each.lagEntries()))
                                                     .orElse("-")));
                         }
-                        rowsByGroup.put(group, rows);
                         return new MemberChange.Result(group, false, leader, members);
                     });
             output.printGroups();

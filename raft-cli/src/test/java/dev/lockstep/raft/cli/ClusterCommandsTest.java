@@ -92,6 +92,8 @@ class ClusterCommandsTest {
         SOON.until(added::isPending);
         run("status --wait").prints("healthy", "n3: group b is pending");
         run("status --wait --safe-to-stop n3").prints("n3 is safe to stop");
+        assertThat(run("members list --all-groups").prints("leader").out())
+                .containsPattern("b +n3 +- +pending");
     }
 
     @Test
