@@ -50,6 +50,12 @@ final class Cluster {
     /** The last known leaders of the groups that have been listed. */
     private final Map<String, String> leaders = new ConcurrentHashMap<>();
 
+    /** The groups with a listed replica that is not pending. */
+    private final Set<String> established = ConcurrentHashMap.newKeySet();
+
+    /** By group, the nodes whose listed replica runs but knows no members. */
+    private final Map<String, Set<String>> pending = new ConcurrentHashMap<>();
+
     /** The endpoints for {@link #askDirectly}; empty for a node that could not be reached. */
     private final Map<String, Optional<URI>> direct = new ConcurrentHashMap<>();
 
@@ -103,16 +109,14 @@ final class Cluster {
         return view;
     }
 
-    /** Like {@link #group}, but without a leader prefers a replica that knows the members. */
-    GroupView groupWithMembers(String group) {
-        GroupView view = group(group);
-        return view.detail().status().members() != null
-                ? view
-                : new GroupView(
-                        read(
-                                "/v1/group?name=" + group,
-                                GroupDetail.class,
-                                detail -> detail.status().members() != null));
+    /**
+     * Returns the nodes on which a group waits for its bootstrap or to be joined, or none if a
+     * listed replica knows the members. Covers only the replicas that have been listed.
+     */
+    List<String> pendingOn(String group) {
+        return established.contains(group)
+                ? List.of()
+                : pending.getOrDefault(group, Set.of()).stream().sorted().toList();
     }
 
     /** Returns a node's own report on its replica of a group, if it has the group open. */
@@ -172,11 +176,7 @@ final class Cluster {
                             GroupPage.class,
                             any -> true);
             List<GroupInfo> groups = page.groups();
-            for (GroupInfo each : groups) {
-                if ("LEADER".equals(each.role()) && each.node() != null) {
-                    leaders.put(each.group(), each.node());
-                }
-            }
+            groups.forEach(this::remember);
             int overlap = all.size() - offset;
             if (overlap > 0
                     && (groups.isEmpty()
@@ -195,6 +195,22 @@ final class Cluster {
                 throw new CommandException(
                         Exit.REFUSED, "the list of groups keeps changing; try again later");
             }
+        }
+    }
+
+    private void remember(GroupInfo replica) {
+        String role = replica.role();
+        if (replica.node() == null) {
+            return;
+        }
+        if ("LEADER".equals(role)) {
+            leaders.put(replica.group(), replica.node());
+        }
+        if (replica.members() == null && ("FOUNDING".equals(role) || "FOLLOWER".equals(role))) {
+            pending.computeIfAbsent(replica.group(), unused -> ConcurrentHashMap.newKeySet())
+                    .add(replica.node());
+        } else {
+            established.add(replica.group());
         }
     }
 

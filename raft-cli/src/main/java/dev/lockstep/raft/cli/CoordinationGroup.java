@@ -114,7 +114,7 @@ final class CoordinationGroup {
      */
     private <T> T callAnyMember(Function<String, T> request, long startNanos) {
         GroupView view = cluster.group(name);
-        if (onRetry == null) {
+        if (onRetry == null && !view.isFromLeader()) {
             requireLeader(view, startNanos);
         }
         CommandException failure = null;

@@ -15,11 +15,6 @@ record GroupView(GroupDetail detail) {
         return detail.status().role().equals("LEADER");
     }
 
-    /** Returns whether the replica still waits for the group's bootstrap, or to join the group. */
-    boolean isPending() {
-        return detail.status().members() == null && !detail.status().role().equals("HALTED");
-    }
-
     /** Returns the leader, or fails with a retryable error. */
     String leader() {
         String leader = detail.status().leader();
@@ -67,6 +62,12 @@ record GroupView(GroupDetail detail) {
     /** Returns whether the leader reports that it cannot reach the node. */
     boolean isDown(String node) {
         return peer(node).filter(peer -> !peer.reachable()).isPresent();
+    }
+
+    /** Returns whether the node is the leader, or the leader reports that it can reach the node. */
+    boolean isUp(String node) {
+        return node.equals(detail.status().leader())
+                || peer(node).filter(PeerInfo::reachable).isPresent();
     }
 
     /** Returns the preferred node if it has a current full replica, or else the reporting node. */

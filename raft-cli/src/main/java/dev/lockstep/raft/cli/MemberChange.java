@@ -101,6 +101,14 @@ final class MemberChange {
         if (!isMember(successor)) {
             requireMember(old);
         }
+        // With a vote beside a dead voter, the successor would be needed for the quorum, and its
+        // failure would stop the group. It therefore gets its vote in the step that removes the
+        // other.
+        boolean swap =
+                view.isVoter(old)
+                        && !view.isWitness(old)
+                        && !view.isUp(old)
+                        && !view.willVote(successor);
         if (view.isWitness(old) && !isMember(successor)) {
             // The number of witnesses is bounded, so there may be no room for both.
             apply(
@@ -112,12 +120,20 @@ final class MemberChange {
         } else if (view.isWitness(old)) {
             add(successor, Action.ADD_WITNESS);
         } else if (isMember(old)) {
-            add(successor, view.willVote(old) ? Action.ADD_VOTER : Action.ADD_LEARNER);
+            add(successor, view.willVote(old) && !swap ? Action.ADD_VOTER : Action.ADD_LEARNER);
         }
         awaitCatchUp(successor);
         apply(
                 () -> {
                     requireMember(successor);
+                    if (swap && isMember(old) && !view.isVoter(successor)) {
+                        return List.of(
+                                new MemberStep(Action.PROMOTE.name(), successor),
+                                new MemberStep(Action.REMOVE.name(), old));
+                    }
+                    if (swap && !view.willVote(successor)) {
+                        return step(Action.ADD_VOTER, successor); // another client removed old
+                    }
                     return removal(old);
                 });
     }

@@ -46,13 +46,14 @@ final class MembersCommand {
                     (group, own) -> {
                         List<List<?>> rows = new ArrayList<>();
                         rowsByGroup.put(group, rows);
-                        GroupView view = cluster.groupWithMembers(group);
-                        if (view.isPending()) {
-                            String node = view.detail().status().node();
+                        for (String node : cluster.pendingOn(group)) {
                             rows.add(List.of(group, node, "-", "pending", "-"));
+                        }
+                        if (!rows.isEmpty()) {
                             return new MemberChange.Result(
                                     group, false, null, List.of(), List.of(), List.of());
                         }
+                        GroupView view = cluster.group(group);
                         Members members = view.members();
                         String leader = view.detail().status().leader();
                         Set<String> nodes = new TreeSet<>(members.voters());

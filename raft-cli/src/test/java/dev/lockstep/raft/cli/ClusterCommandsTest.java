@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.lockstep.raft.admin.AdminServer;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
 import dev.lockstep.raft.storage.FileStorage;
@@ -25,6 +28,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
@@ -81,7 +85,19 @@ class ClusterCommandsTest {
         run("members remove n3").fails(3, "quorum");
         start("n5", "g");
         run("members replace typo n5").fails(3, "typo is not a member");
+        List<Integer> voterCounts = new CopyOnWriteArrayList<>();
+        hosts.get("n2")
+                .group("g")
+                .addListener(
+                        new RaftListener() {
+                            @Override
+                            public void configurationChanged(GroupId group, Configuration now) {
+                                voterCounts.add(now.membership().voters().size());
+                            }
+                        });
         changesOnce("members replace n1 n5", "Voters: n2, n3, n5");
+        // With four voters, one of them dead, the group would not survive the loss of n5.
+        assertThat(voterCounts).containsOnly(3);
         run("status --wait --safe-to-stop n2").prints("n2 is safe to stop");
     }
 

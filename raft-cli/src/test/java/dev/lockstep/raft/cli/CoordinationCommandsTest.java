@@ -268,8 +268,7 @@ class CoordinationCommandsTest {
     @Test
     void lostQuorumIsReportedWithoutWaitingForEachMember() throws IOException {
         start("n1", "n2");
-        members.values().forEach(member -> member.closeAsync().join());
-        members.clear();
+        members.clear(); // closing them would close the group
         hosts.remove("n2").close();
         SOON.until(() -> hosts.get("n1").group("locks").status().leader() == null);
         run("locks list").fails(3, "group locks: there is no leader");
