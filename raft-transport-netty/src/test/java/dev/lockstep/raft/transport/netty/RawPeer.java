@@ -92,10 +92,16 @@ public final class RawPeer implements AutoCloseable {
         }
     }
 
-    /** Accepts a dial as {@code identity}. */
-    public static RawPeer answer(ServerSocket server, HostIdentity identity) throws IOException {
+    /** Accepts a dial, whose Hello is the next frame. */
+    public static RawPeer accept(ServerSocket server) throws IOException {
         RawPeer peer = new RawPeer(server.accept());
         peer.expectMagic();
+        return peer;
+    }
+
+    /** Accepts a dial as {@code identity}. */
+    public static RawPeer answer(ServerSocket server, HostIdentity identity) throws IOException {
+        RawPeer peer = accept(server);
         Frame.Hello hello = (Frame.Hello) peer.read();
         peer.send(
                 HandshakeFrames.encode(

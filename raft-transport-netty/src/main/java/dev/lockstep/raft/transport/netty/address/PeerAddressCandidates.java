@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,11 @@ public final class PeerAddressCandidates {
     private static final int MAX_LEARNED = 3;
 
     private final NodeId node;
-    private final List<PeerAddress> learned = new ArrayList<>();
+    private final List<PeerAddress> advertised = new ArrayList<>();
+
+    /** Kept apart, because behind NAT all of the peer's own addresses may be unreachable. */
+    private final List<PeerAddress> reported = new ArrayList<>();
+
     private final Set<PeerAddress> tried = new HashSet<>();
 
     /** Completed passes over all candidates. Selects among the IP addresses of a name. */
@@ -49,14 +54,18 @@ public final class PeerAddressCandidates {
 
     /** Makes the address the first learned candidate. */
     void addAdvertised(PeerAddress address) {
+        addFirst(advertised, address);
+    }
+
+    private void addFirst(List<PeerAddress> addresses, PeerAddress address) {
         if (isWildcard(address)) {
             return;
         }
-        learned.remove(address);
-        learned.add(0, address);
+        addresses.remove(address);
+        addresses.add(0, address);
         tried.remove(address);
-        while (learned.size() > MAX_LEARNED) {
-            tried.remove(learned.remove(MAX_LEARNED));
+        while (addresses.size() > MAX_LEARNED) {
+            tried.remove(addresses.remove(MAX_LEARNED));
         }
     }
 
@@ -68,14 +77,19 @@ public final class PeerAddressCandidates {
 
     /** Records an address that another peer reported. */
     public void addReported(PeerAddress address) {
-        if (!isWildcard(address) && !learned.contains(address) && learned.size() < MAX_LEARNED) {
-            learned.add(address);
+        if (!reported.contains(address)) {
+            addFirst(reported, address);
         }
     }
 
     /** Returns the best learned address, or null if there is none. */
     public @Nullable PeerAddress learned() {
+        List<PeerAddress> learned = allLearned();
         return learned.isEmpty() ? null : learned.get(0);
+    }
+
+    private List<PeerAddress> allLearned() {
+        return Stream.concat(advertised.stream(), reported.stream()).distinct().toList();
     }
 
     /** Starts again from the first candidate, after a successful connection. */
@@ -84,7 +98,7 @@ public final class PeerAddressCandidates {
     }
 
     public Search next() {
-        return new Search(node, List.copyOf(learned), Set.copyOf(tried), rounds);
+        return new Search(node, allLearned(), Set.copyOf(tried), rounds);
     }
 
     public void markTried(Candidate found) {

@@ -159,8 +159,7 @@ final class PeerLink implements OutboundConnection.Listener {
         }
         PeerAddressCandidates.Search search = candidates.next();
         try {
-            boolean hasOwnAddress = host.address != null;
-            lookups.execute(host.guarded(() -> lookUp(search, hasOwnAddress)));
+            lookups.execute(host.guarded(() -> lookUp(search)));
         } catch (RejectedExecutionException e) {
             onLookupFailed("no thread is available for the address lookup: " + e.getMessage());
             return;
@@ -176,8 +175,8 @@ final class PeerLink implements OutboundConnection.Listener {
         }
     }
 
-    private void lookUp(PeerAddressCandidates.Search search, boolean hasOwnAddress) {
-        PeerAddress own = hasOwnAddress ? null : resolveOwnAddress();
+    private void lookUp(PeerAddressCandidates.Search search) {
+        PeerAddress own = resolveOwnAddress();
         Runnable next = find(search);
         try {
             host.loop.execute(
@@ -224,7 +223,9 @@ final class PeerLink implements OutboundConnection.Listener {
         }
     }
 
-    /** Resolves this host's advertised address, which may be registered only after its start. */
+    /**
+     * Resolves this host's advertised address, which may be registered or changed after its start.
+     */
     private @Nullable PeerAddress resolveOwnAddress() {
         NodeId self = host.self.node();
         try {

@@ -78,14 +78,27 @@ class PeerAddressCandidatesTest {
     }
 
     @Test
-    void onlyTheLastFewWordsCount() throws IOException {
+    void onlyTheNewestAddressesAreKept() throws IOException {
         resolver = node -> null;
         for (int i = 0; i < 10; i++) {
             candidates.addAdvertised(place("p" + i));
             candidates.addReported(place("h" + i));
         }
         assertThat(next() + next() + next()).isEqualTo("p9 0p8 0p7 0");
+        assertThat(next() + next() + next()).isEqualTo("h9 0h8 0h7 0");
         assertThat(next()).isEqualTo("p9 1");
+    }
+
+    /** Behind NAT, neither the advertised address nor the source may be reachable. */
+    @Test
+    void reportedAddressIsTriedHoweverManyOthersAreKnown() throws IOException {
+        resolver = node -> null;
+        candidates.addReported(place("old"));
+        candidates.addAdvertised(place("private"), new InetSocketAddress("10.0.0.7", 50_000));
+        candidates.addReported(place("new"));
+        candidates.addAdvertised(place("private"), new InetSocketAddress("10.0.0.8", 50_000));
+        assertThat(next() + next() + next()).isEqualTo("private 010.0.0.8 010.0.0.7 0");
+        assertThat(next()).isEqualTo("new 0");
     }
 
     @Test

@@ -81,6 +81,28 @@ class AddressesTest extends LeakChecked {
     }
 
     @Test
+    void runningHostAdvertisesItsNewAddressWhenItReconnects() throws IOException {
+        AtomicReference<PeerAddress> own = new AtomicReference<>(PeerAddress.parse("n2=n2.test:1"));
+        PeerAddress other = PeerAddress.parse("n1=n1.test:1");
+        try (ServerSocket server = RawPeer.listen()) {
+            server.setSoTimeout(10_000);
+            net.place("n1.test", (InetSocketAddress) server.getLocalSocketAddress());
+            net.startUnnamed(
+                    Samples.identity("n2", 1),
+                    new Peers(
+                            List.of(other.node(), own.get().node()),
+                            node -> node.equals(other.node()) ? other : own.get()));
+            try (RawPeer first = RawPeer.accept(server)) {
+                assertThat(((Frame.Hello) first.read()).address()).isEqualTo(own.get());
+                own.set(PeerAddress.parse("n2=moved.test:2"));
+            }
+            try (RawPeer second = RawPeer.accept(server)) {
+                assertThat(((Frame.Hello) second.read()).address()).isEqualTo(own.get());
+            }
+        }
+    }
+
+    @Test
     void peerWithStaleDnsIsFoundAtItsSourceAddress() throws IOException {
         TestHost n1 = net.startKnowing("n1", "n2");
         TestHost n2 = net.startKnowing("n2", "n1");
