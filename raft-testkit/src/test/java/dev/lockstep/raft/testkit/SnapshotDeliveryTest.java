@@ -16,6 +16,8 @@ import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.Envelope;
+import dev.lockstep.raft.spi.MemoryBudget;
+import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ReadLevel;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -59,6 +61,7 @@ class SnapshotDeliveryTest {
     private final VirtualTime time = new VirtualTime(1);
     private final SimulatedNetwork network = new SimulatedNetwork(time, this::inTransit);
     private final Disk[] disks = new Disk[3];
+    private final MemoryBudget[] budgets = new MemoryBudget[3];
     private final RaftGroup[] groups = new RaftGroup[3];
     private RaftOptions options = OPTIONS;
     private int stateBytes = STATE_BYTES;
@@ -204,6 +207,8 @@ class SnapshotDeliveryTest {
         assertCatchesUpUnder(0);
         assertThat(compressedOffsets).contains(from);
         assertThat(plainOffsets).contains(from).allMatch(offset -> offset >= from);
+        pass(SECOND);
+        assertThat(budgets).allMatch(budget -> budget.usedBytes(MemoryUse.SNAPSHOTS) == 0);
     }
 
     @Test
@@ -302,6 +307,7 @@ class SnapshotDeliveryTest {
                         .options(
                                 options.with().snapshotCompression(compressing.contains(i)).build())
                         .start();
+        budgets[i] = host.memory();
         SimulatedStore store = new SimulatedStore(time.random().fork("store"), time.sometimes());
         groups[i] =
                 host.open(
