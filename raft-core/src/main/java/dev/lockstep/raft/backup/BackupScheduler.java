@@ -39,6 +39,7 @@ final class BackupScheduler {
     private volatile @Nullable GoodSet lastGood;
     private volatile @Nullable String lastFailure;
     private volatile boolean stopped;
+    private boolean historiesKnown;
 
     /** A good set, and its start on the monotonic clock. */
     private record GoodSet(StoredSet set, long startedNanos) {}
@@ -74,7 +75,6 @@ final class BackupScheduler {
         try {
             attempt(() -> adopt(archive.newestGood(StoredSet::hasAllFiles)));
             awaitGroups();
-            attempt(this::findLastGood);
             long retryMillis = FIRST_RETRY_MILLIS;
             while (!stopped) {
                 if (attempt(this::backUpIfDue)) {
@@ -136,9 +136,10 @@ final class BackupScheduler {
         for (RaftGroup group : host.groups()) {
             group.history().ifPresent(history -> histories.put(group.id(), history));
         }
+        historiesKnown = !histories.isEmpty();
         StoredSet found = null;
         try {
-            found = archive.newestGood(set -> set.sharesHistory(histories) && set.verifies());
+            found = archive.newestGood(historiesKnown ? set -> set.sharesHistory(histories) && set.verifies() : StoredSet::hasAllFiles);
         } finally {
             adopt(found);
         }
@@ -157,9 +158,13 @@ final class BackupScheduler {
 
     private void backUpIfDue() throws IOException, InterruptedException {
         GoodSet good = lastGood;
-        if (good == null || !good.set().exists()) { // the volume may have gone or returned
+        // The volume may have gone or returned, and groups may have opened.
+        if (good == null || !historiesKnown || !good.set().exists()) {
             findLastGood();
             good = lastGood;
+            if (good != null && ageMillis(good) < intervalMillis) {
+                lastFailure = null;
+            }
         }
         if (good == null || ageMillis(good) >= intervalMillis) {
             backUp();
