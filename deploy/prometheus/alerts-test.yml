@@ -240,6 +240,38 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'lockstep_backup_age_seconds{node="n1"}', values: 3000+60x20}
+      - {series: 'lockstep_backup_age_seconds{node="n2"}', values: 7200+60x20}
+      - {series: 'lockstep_backup_age_seconds{node="n3"}', values: Inf+0x20}
+      - {series: 'lockstep_backup_age_seconds{node="n4"}', values: NaN+0x20}
+      - {series: 'lockstep_backup_interval_seconds{node="n1"}', values: 3600x20}
+      - {series: 'lockstep_backup_interval_seconds{node="n2"}', values: 3600x20}
+      - {series: 'lockstep_backup_interval_seconds{node="n3"}', values: 3600x20}
+      - {series: 'lockstep_backup_interval_seconds{node="n4"}', values: NaN+0x20}
+      - {series: 'lockstep_backup_failing{node="n1"}', values: 0x60 1x10}
+      - {series: 'lockstep_backup_failing{node="n2"}', values: 1x70}
+    alert_rule_test:
+      - alertname: LockstepBackupOverdue
+        eval_time: 19m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: n2 has no recent backup
+              description: Check its backup volume, and GET /v1/backups for the last failure.
+          - exp_labels: {severity: warning, node: n3}
+            exp_annotations:
+              summary: n3 has no recent backup
+              description: Check its backup volume, and GET /v1/backups for the last failure.
+      - alertname: LockstepBackupFailing
+        eval_time: 69m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: n2}
+            exp_annotations:
+              summary: Scheduled backups of n2 fail
+              description: GET /v1/backups gives the reason.
+
+  - interval: 1m
+    input_series:
       - {series: 'lockstep_loop_stalls_total{node="n1", loop="core"}', values: 1x20}
       - {series: 'lockstep_loop_stalls_total{node="n2", loop="core"}', values: _x15 1x5}
     alert_rule_test:

@@ -126,6 +126,23 @@ groups:
           summary: The certificate of {{ $labels.instance }} expires within a week
           description: Replace its files. No restart is needed.
 
+      # The age is infinite without a good set, and NaN without a schedule.
+      - alert: LockstepBackupOverdue
+        expr: lockstep_backup_age_seconds > 2 * lockstep_backup_interval_seconds
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has no recent backup"
+          description: Check its backup volume, and GET /v1/backups for the last failure.
+
+      - alert: LockstepBackupFailing
+        expr: lockstep_backup_failing == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: Scheduled backups of {{ $labels.node }} fail
+          description: GET /v1/backups gives the reason.
+
       # These counters first appear with the value 1, which increase() alone would miss.
       - alert: LockstepFault
         expr: |

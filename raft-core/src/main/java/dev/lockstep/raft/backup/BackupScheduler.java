@@ -139,7 +139,11 @@ final class BackupScheduler {
         historiesKnown = !histories.isEmpty();
         StoredSet found = null;
         try {
-            found = archive.newestGood(historiesKnown ? set -> set.sharesHistory(histories) && set.verifies() : StoredSet::hasAllFiles);
+            found =
+                    archive.newestGood(
+                            historiesKnown
+                                    ? set -> set.sharesHistory(histories) && set.verifies()
+                                    : StoredSet::hasAllFiles);
         } finally {
             adopt(found);
         }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.metrics.micrometer;
 
+import dev.lockstep.raft.backup.BackupStatus;
+import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.node.GroupStatus;
 import dev.lockstep.raft.node.HostStatus;
 import dev.lockstep.raft.node.QuotaStatus;
@@ -13,7 +15,9 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToDoubleFunction;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 
 /** The host-wide meters. */
 final class HostMeters {
@@ -100,6 +104,7 @@ final class HostMeters {
                 "Largest distance between a group's log time and this host's wall clock",
                 () -> largestClockOffsetMillis(host) / 1e3);
         sums(host);
+        backups(host.extension(ScheduledBackups.class));
         memory(host.memory());
         registered.gauge(
                 "lockstep.quota.fullest.ratio",
@@ -109,6 +114,40 @@ final class HostMeters {
                                 .mapToDouble(QuotaStatus::ratio)
                                 .max()
                                 .orElse(0));
+    }
+
+    private void backups(@Nullable ScheduledBackups backups) {
+        // Without a good set the age is infinite: counting from the start would let restarts hide
+        // it.
+        backup(
+                backups,
+                "lockstep.backup.age.seconds",
+                "Age of the last good scheduled backup",
+                status ->
+                        status.lastGoodSet() == null
+                                ? Double.POSITIVE_INFINITY
+                                : status.age().toMillis() / 1e3);
+        backup(
+                backups,
+                "lockstep.backup.interval.seconds",
+                "Time between scheduled backups",
+                status -> status.interval().toMillis() / 1e3);
+        backup(
+                backups,
+                "lockstep.backup.failing",
+                "1 if the last scheduled backup failed",
+                status -> status.lastFailure() == null ? 0 : 1);
+    }
+
+    private void backup(
+            @Nullable ScheduledBackups backups,
+            String name,
+            String description,
+            ToDoubleFunction<BackupStatus> value) {
+        registered.gauge(
+                name,
+                description,
+                () -> backups == null ? Double.NaN : value.applyAsDouble(backups.status()));
     }
 
     private void memory(MemoryBudget budget) {
