@@ -65,6 +65,7 @@ final class ArchitectureRules {
         layers.put("runtime", List.of("core", "applied", "spi", "quorum", "message", "model"));
         layers.put(
                 "node", List.of("runtime", "core", "applied", "spi", "quorum", "message", "model"));
+        layers.put("backup", List.of("node", "runtime", "spi", "model"));
         return layers;
     }
 
@@ -75,7 +76,7 @@ final class ArchitectureRules {
         rules.put("downwards", layersImportDownwardsOnly());
         rules.put("cycles", slices().matching(root + ".(*)..").should().beFreeOfCycles());
         rules.put("dependencies", onlyTheJdkAndSlf4j());
-        rules.put("logging", loggingStaysInRuntimeAndNode());
+        rules.put("logging", loggingStaysAboveTheSpi());
         rules.put("threads", noThreads());
         rules.put("locks", noLocks());
         rules.put("clocks", noClocks());
@@ -126,12 +127,12 @@ final class ArchitectureRules {
                                 root + ".."));
     }
 
-    private ArchRule loggingStaysInRuntimeAndNode() {
+    private ArchRule loggingStaysAboveTheSpi() {
         return noClasses()
                 .that()
                 .resideInAPackage(root + "..")
                 .and()
-                .resideOutsideOfPackages(packagesOf(List.of("runtime", "node")))
+                .resideOutsideOfPackages(packagesOf(List.of("runtime", "node", "backup")))
                 .should()
                 .dependOnClassesThat(
                         resideInAnyPackage("org.slf4j..", "java.util.logging..", "jdk.jfr..")
