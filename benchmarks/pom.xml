@@ -35,6 +35,10 @@
             <artifactId>raft-transport-netty</artifactId>
         </dependency>
         <dependency>
+            <groupId>dev.lockstep</groupId>
+            <artifactId>raft-admin</artifactId>
+        </dependency>
+        <dependency>
             <groupId>org.openjdk.jmh</groupId>
             <artifactId>jmh-core</artifactId>
         </dependency>
