@@ -8,7 +8,8 @@ import java.util.List;
  * Checks that leases are lost only through faults.
  *
  * <p>A lease that was valid a whole TTL after a fault must have been renewed since, so that fault
- * cannot explain its loss. The same holds for a pause of the client itself.
+ * cannot explain its loss. The same holds for a pause of the client itself, and for a period in
+ * which the machine starved the run.
  */
 final class LeaseCheck {
     /** A call that starts when a lease was last seen valid and ends when it was seen lost. */
@@ -17,6 +18,9 @@ final class LeaseCheck {
     static final String PAUSE = "pause";
     static final String OVERLOAD = "overload";
 
+    /** A sample of the {@link StarvationProbe}. */
+    static final String PROBE = "probe-machine";
+
     private LeaseCheck() {}
 
     /** Reports unexplained losses to the verdict, and returns a summary. */
@@ -24,17 +28,31 @@ final class LeaseCheck {
         List<Call> faults = verdict.successful(Scenario.FAULT);
         List<Call> pauses = verdict.successful(PAUSE);
         List<Call> losses = verdict.successful(LOSS);
+        List<Call> starved = verdict.failed(PROBE);
+        int excused = 0;
         for (Call loss : losses) {
-            if (!nearFault(loss, faults) && !nearOwnPause(loss, pauses)) {
+            if (nearFault(loss, faults) || nearOwnPause(loss, pauses)) {
+                continue;
+            }
+            if (nearStarvation(loss, starved)) {
+                excused++;
+            } else {
                 verdict.violated("a lease was lost in a period without faults", loss);
             }
         }
         long overloads =
                 verdict.successful(OVERLOAD).stream()
                         .filter(overload -> !nearFault(overload, faults))
+                        .filter(overload -> !nearStarvation(overload, starved))
                         .count();
-        return losses.size()
-                + " leases lost to faults and pauses, none in "
+        long starvedNanos =
+                starved.stream().mapToLong(call -> call.endNanos() - call.startNanos()).sum();
+        return (losses.size() - excused)
+                + " leases lost to faults and pauses, "
+                + excused
+                + " in "
+                + starvedNanos / 1_000_000_000
+                + " s on a starved machine, none in "
                 + overloads
                 + " overloads without faults";
     }
@@ -48,6 +66,10 @@ final class LeaseCheck {
             faulty = Boolean.parseBoolean(change.response().value()) || canAffect(change, call);
         }
         return faulty;
+    }
+
+    private static boolean nearStarvation(Call call, List<Call> starved) {
+        return starved.stream().anyMatch(period -> canAffect(period, call));
     }
 
     private static boolean nearOwnPause(Call loss, List<Call> pauses) {

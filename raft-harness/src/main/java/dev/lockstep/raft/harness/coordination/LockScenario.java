@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,7 @@ final class LockScenario implements Scenario {
     static final String NAME = "lock";
     static final Duration LEASE_TTL = Duration.ofSeconds(2);
     static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(3);
-    static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(20);
+    static final Duration FINAL_ACQUIRE_TIMEOUT = Duration.ofSeconds(60);
 
     private static final Duration PAUSE_INTERVAL = Duration.ofSeconds(5);
     private static final Duration FINAL_PAUSE_TIMEOUT = Duration.ofSeconds(10);
@@ -47,7 +48,25 @@ final class LockScenario implements Scenario {
                 Collections.nCopies(CLIENTS - 1, client -> contend(client, resource, false)));
         scripts.addAll(Collections.nCopies(READ_WRITE_CLIENTS, ReadWriteClient::run));
         scripts.add(OverloadedClient::run);
-        return scripts;
+        return withProbe(scripts);
+    }
+
+    /** The probe must outlast the clients, which keep their leases after the last fault. */
+    private static List<Script> withProbe(List<Script> scripts) {
+        CountDownLatch finished = new CountDownLatch(scripts.size());
+        List<Script> all = new ArrayList<>();
+        for (Script script : scripts) {
+            all.add(
+                    client -> {
+                        try {
+                            script.run(client);
+                        } finally {
+                            finished.countDown();
+                        }
+                    });
+        }
+        all.add(client -> StarvationProbe.run(client, finished));
+        return all;
     }
 
     @Override

@@ -72,9 +72,13 @@ final class OverloadedClient {
             }
         }
         // The time between faults is too short for a whole overload, so one follows the last.
-        if (!lease.checkOrReplace(FINAL_ACQUIRE_TIMEOUT)) {
-            throw new IllegalStateException(
-                    "the overloaded client got no lock after the last fault");
+        // On a starved machine, a new lease can be lost before its first check.
+        long deadlineNanos = client.now() + FINAL_ACQUIRE_TIMEOUT.toNanos();
+        while (!lease.checkOrReplace(ACQUIRE_TIMEOUT)) {
+            if (client.now() >= deadlineNanos) {
+                throw new IllegalStateException(
+                        "the overloaded client got no lock after the last fault");
+            }
         }
         overload(() -> false);
         if (succeeded.get() == 0) {

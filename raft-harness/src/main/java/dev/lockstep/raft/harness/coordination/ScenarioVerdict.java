@@ -49,6 +49,14 @@ final class ScenarioVerdict {
                 .toList();
     }
 
+    /** Returns the failed calls of a function, in the order of the history. */
+    List<Call> failed(String function) {
+        return calls.stream()
+                .filter(call -> call.response().outcome() == Outcome.FAILED)
+                .filter(call -> call.request().function().equals(function))
+                .toList();
+    }
+
     static String argument(Call call) {
         if (call.request().arguments().size() != 1) {
             throw new IllegalArgumentException("expected one argument in " + call);

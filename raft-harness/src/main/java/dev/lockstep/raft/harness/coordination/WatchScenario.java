@@ -30,7 +30,7 @@ final class WatchScenario implements Scenario {
     private static final int KEYS = 8;
     private static final int WRITERS = 2;
     private static final int WATCHERS = 3;
-    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(25);
+    private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MILLIS = 50;
 
     @Override

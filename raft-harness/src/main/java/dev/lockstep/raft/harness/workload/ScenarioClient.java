@@ -7,6 +7,7 @@ import dev.lockstep.raft.harness.history.Response;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +21,7 @@ public final class ScenarioClient {
 
     record Shared(
             List<InetSocketAddress> nodes,
+            Path directory,
             HistoryWriter history,
             CountDownLatch stop,
             long originNanos,
@@ -39,6 +41,11 @@ public final class ScenarioClient {
     /** Returns the client addresses of all nodes. */
     public List<InetSocketAddress> nodes() {
         return run.nodes();
+    }
+
+    /** Returns the run's output directory. */
+    public Path directory() {
+        return run.directory();
     }
 
     /** Returns the nanoseconds since the run began. */

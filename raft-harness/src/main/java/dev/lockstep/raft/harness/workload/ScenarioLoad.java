@@ -39,7 +39,10 @@ public final class ScenarioLoad implements Load {
                 scenarios.stream().flatMap(scenario -> scenario.clients().stream()).toList();
         long intervalNanos = TimeUnit.SECONDS.toNanos(scripts.size()) / operationsPerSecond;
         history = new HistoryWriter(historyFile);
-        var shared = new ScenarioClient.Shared(nodes, history, stop, originNanos, intervalNanos);
+        Path directory = historyFile.toAbsolutePath().resolveSibling(".");
+        var shared =
+                new ScenarioClient.Shared(
+                        nodes, directory, history, stop, originNanos, intervalNanos);
         SplittableRandom random = new SplittableRandom(seed);
         for (Scenario.Script script : scripts) {
             ScenarioClient client = new ScenarioClient(tasks.size(), random.split(), shared);

@@ -94,6 +94,17 @@ class ScenarioChecksTest {
 
     @ParameterizedTest
     @CsvSource({
+        "8 probe-machine - fail; wait 1999; 1 lose-lease - -, 1 in 0 s on a starved machine",
+        "8 probe-machine - fail; wait 2001; 1 lose-lease - -, lease was lost",
+        "1 lose-lease - -; 8 probe-machine - fail, lease was lost"
+    })
+    void starvationExplainsOnlyALossWithinOneTtl(String calls, String explanation)
+            throws IOException {
+        assertThat(check("lock", FENCED + calls).explanation()).contains(explanation);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
         "2 read a 1; 2 read b 2, LINEARIZABLE, 2 watchers agree on 2 writes",
         "2 read a 1; 2 read b 2; 0 put c unknown; 2 read c 3, LINEARIZABLE, 3 writes",
         "2 watch - 1; 2 read b 2, LINEARIZABLE, skipped 1",
