@@ -53,15 +53,20 @@ class FullDiskTest {
 
     @Test
     void aFullLeaderHandsOverToAVoterWithSpace() {
-        CoreProbe leader = CoreProbe.settledLeader(3, 5);
+        CoreProbe leader = CoreProbe.settledLeader(5, 5);
         leader.syncAll();
         HeartbeatReply full =
                 new HeartbeatReply(5, 0, 0, CoreProbe.OPTIONS.electionTimeout().toMillis(), 100);
-        leader.receive(2, new AppendAccepted(5, leader.core.last().index()));
-        leader.receive(3, new AppendAccepted(5, leader.core.last().index()));
-        leader.receive(2, full);
-        leader.receive(3, new HeartbeatReply(5, 0));
+        for (int node = 2; node <= 5; node++) {
+            leader.receive(node, new AppendAccepted(5, leader.core.last().index()));
+        }
         leader.event(FULL);
+        leader.passTime(CoreProbe.HEARTBEAT_NANOS);
+        assertThat(leader.sentTo(2, TimeoutNow.class)).as("on outdated reports").isEmpty();
+        leader.receive(2, full);
+        for (int node = 3; node <= 5; node++) {
+            leader.receive(node, new HeartbeatReply(5, 0));
+        }
         leader.passTime(CoreProbe.HEARTBEAT_NANOS);
         assertThat(leader.sentTo(3, TimeoutNow.class)).hasSize(1);
         assertThat(leader.sentTo(2, TimeoutNow.class)).isEmpty();

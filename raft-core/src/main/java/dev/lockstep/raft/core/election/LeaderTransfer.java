@@ -116,6 +116,7 @@ public final class LeaderTransfer {
         Progress best = successors.best(null);
         return env.now() - requestedNanos >= env.electionTimeoutNanos() / 4
                 && !successors.isHealthy(health.stalledMillis())
+                && !health.servesOnlyReads()
                 && (best == null || !successors.canServe(best));
     }
 

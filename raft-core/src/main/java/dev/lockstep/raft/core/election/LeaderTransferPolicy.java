@@ -49,6 +49,9 @@ public final class LeaderTransferPolicy {
 
     /** Returns the follower that should lead instead, or null. Called at each heartbeat. */
     public @Nullable Progress successor() {
+        if (health.servesOnlyReads() && !followersCanCommit()) {
+            return null;
+        }
         long timeout = env.electionTimeoutNanos();
         boolean stalled = health.stalledNanos() >= timeout;
         boolean leaving = stalled || health.isDraining();
@@ -109,6 +112,21 @@ public final class LeaderTransferPolicy {
             }
         }
         return found;
+    }
+
+    /**
+     * Returns whether a quorum can write without this leader, whose disk is full. Otherwise a
+     * successor could not commit its first entry, and reads would stop too. Disks tend to fill on
+     * the same entry, so a report counts only if the follower has had time to attempt that write.
+     */
+    private boolean followersCanCommit() {
+        long timeout = env.electionTimeoutNanos();
+        long since = Math.max(health.fullSinceNanos() + env.heartbeatNanos(), env.now() - timeout);
+        Predicate<Progress> canWrite =
+                each ->
+                        each.heardNanos() >= since
+                                && each.stalledMillis() < timeout / NANOS_PER_MILLI;
+        return followers.reached(0, each -> canWrite.test(each) ? 1 : 0) > 0;
     }
 
     /** A drained leader is better than a stalled one. */

@@ -53,6 +53,19 @@ public final class Health {
         fullSinceNanos = !now ? NOT_FULL : fullSinceNanos == NOT_FULL ? env.now() : fullSinceNanos;
     }
 
+    /** Returns when the disk became full. Meaningful only while it is full. */
+    public long fullSinceNanos() {
+        return fullSinceNanos;
+    }
+
+    /** Returns whether the disk is full, but nothing keeps this replica from serving reads. */
+    public boolean servesOnlyReads() {
+        return fullSinceNanos != NOT_FULL
+                && !fullDiskLag.isLagging()
+                && Math.max(machine.nanos(env.now()), readiness.delayNanos())
+                        < env.electionTimeoutNanos();
+    }
+
     public void draining(boolean now) {
         draining = now;
     }

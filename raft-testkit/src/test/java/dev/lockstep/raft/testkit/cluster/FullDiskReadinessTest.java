@@ -100,6 +100,53 @@ class FullDiskReadinessTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20, 40, 60, 80})
+    void readsContinueWhenAllDisksFillTogether(int delayMillis) {
+        time.runFor(delayMillis * SECOND / 1000);
+        hosts.keySet().forEach(this::fill);
+        write();
+
+        assertReadyAndServing("n1", true);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20, 40, 60, 80})
+    void readsContinueWhenAllDisksTurnReadOnlyTogether(int delayMillis) {
+        time.runFor(delayMillis * SECOND / 1000);
+        disks.values().forEach(disk -> disk.setReadOnly(true));
+        var unused = group("n1").propose(Payload.of(1));
+        time.runFor(10 * SECOND);
+
+        assertReadyAndServing("n1", true);
+    }
+
+    @Test
+    void fullLeaderStaysUntilAQuorumCanWrite() {
+        fill("n2");
+        write();
+        fill("n1");
+        write();
+        assertReadyAndServing("n1", true);
+        assertReadyAndServing("n3", true);
+
+        disks.get("n2").setCapacity(Long.MAX_VALUE);
+        time.runFor(10 * SECOND);
+        var write = group("n3").propose(Payload.of(1));
+        time.runFor(2 * SECOND);
+        assertThat(write).isCompleted();
+    }
+
+    @Test
+    void fullLeaderRefusesATransferToAFullPeer() {
+        fillAllUnderOneLeader();
+        var transfer = group("n1").transferLeadership(NodeId.of("n2"));
+        time.runFor(5 * SECOND);
+
+        assertThat(transfer).isCompletedExceptionally();
+        assertReadyAndServing("n1", true);
+    }
+
     @Test
     void readinessFollowsReadsAfterAnElectionAmongFullDisks() {
         fillAllUnderOneLeader();
