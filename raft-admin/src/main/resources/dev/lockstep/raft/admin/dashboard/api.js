@@ -7,7 +7,7 @@
  *   lagEntries: number, info?: NodeInfo}} ClusterNode
  * @typedef {{live: boolean, ready: boolean, problems: string[], draining: boolean, disk: string, groups: number,
  *   leading: number, onlyGroup?: GroupInfo, connectedPeers: string[], activity: Activity, faults: FaultInfo[],
- *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo}} NodeInfo
+ *   snapshotTransfers: TransferInfo[], memory?: MemoryInfo, pendingGroups?: string[]}} NodeInfo
  * @typedef {{limitBytes: number, usedBytes: number, bytesByUse: Record<string, number>,
  *   quotas: QuotaInfo[]}} MemoryInfo
  * @typedef {{group: string, name: string, usedBytes: number, limitBytes: number}} QuotaInfo

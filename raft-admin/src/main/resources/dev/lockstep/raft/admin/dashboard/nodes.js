@@ -21,8 +21,15 @@ export function showNodes(cluster) {
     ['Memory', memory, 'number'],
     ['Fullest quota', quota, 'number'],
     ['Safe to stop', node => (node.safeToStop ? 'Yes' : 'No')],
-    ['Notes', node => note(node.error || node.info?.problems.join('; ') || node.reason)],
+    ['Notes', node => note(notes(node))],
   ]));
+}
+
+/** @param {ClusterNode} node */
+function notes({ error, info, reason }) {
+  const pending = info?.pendingGroups?.join(', ');
+  return [error || info?.problems.join('; ') || reason, pending && `pending until the other nodes open them: ${pending}`]
+    .filter(Boolean).join('; ');
 }
 
 /** @type {(cluster: ClusterInfo) => Condition} */
