@@ -26,18 +26,28 @@ import dev.lockstep.raft.spi.StoredReplica;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Opens, looks up and removes the groups of a host. Thread-safe. */
 public final class HostGroups {
+    private static final Logger LOG = LoggerFactory.getLogger(HostGroups.class);
+
     /** Open groups by key. Modified only by this class, under its lock. */
     private final Map<Long, GroupHandle> open;
 
     private final List<NodeId> nodes;
+
+    /** The configured founders that are not peers. Each is logged once, not once per group. */
+    private final Set<NodeId> unknownFounders = ConcurrentHashMap.newKeySet();
+
     private final GroupOptions options;
     private final SplittableRandom random;
     private final Callbacks callbacks;
@@ -172,6 +182,15 @@ public final class HostGroups {
                             + nodes
                             + ": "
                             + named);
+        }
+        for (NodeId founder : named) {
+            if (!nodes.contains(founder) && unknownFounders.add(founder)) {
+                LOG.warn(
+                        "Ignoring founder {} of group {}: it is not among the peers {}. That is harmless if it has left the cluster; otherwise correct the founders or the peers",
+                        founder,
+                        group,
+                        nodes);
+            }
         }
         List<NodeId> voters = options.initialVoters(group, founders);
         RaftOptions groupOptions = options.of(group);

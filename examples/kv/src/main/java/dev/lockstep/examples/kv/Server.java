@@ -272,7 +272,14 @@ public final class Server implements Callable<Integer> {
         List<NodeId> others = known.stream().filter(node -> !node.equals(self)).toList();
         if (!named.contains(self) && !others.isEmpty()) {
             // This node never bootstraps, so founders that have left the cluster do not matter.
-            return named.stream().anyMatch(known::contains) ? named : others;
+            if (named.stream().anyMatch(known::contains)) {
+                return named;
+            }
+            LoggerFactory.getLogger(Server.class)
+                    .warn(
+                            "Ignoring --founders {}: none is in --peers. That is harmless if they have left the cluster; otherwise correct either option",
+                            named);
+            return others;
         }
         for (NodeId founder : named) {
             if (!known.contains(founder)) {
