@@ -98,6 +98,18 @@ class NewGroupRolloutTest {
     }
 
     @Test
+    void groupIsNotPendingOnceAwaitReadyCompletes() throws IOException {
+        foundThree(1);
+        deploy(1, NEW);
+        await("orders to be pending", orders(1)::isPending);
+        var group = orders(1);
+        var pendingWhenReady = group.awaitReady().thenApply(index -> group.isPending());
+        deploy(2, NEW);
+        deploy(3, NEW);
+        assertThat(world.join(pendingWhenReady)).isFalse();
+    }
+
+    @Test
     void groupStartsOnThePeersIfAllStoredGroupsAreRetired() throws IOException {
         foundThree(1);
         for (int node = 1; node <= 3; node++) {
@@ -202,7 +214,7 @@ class NewGroupRolloutTest {
 
     @Test
     void groupThatOnlyFormerMembersStoreIsNeitherPendingNorBootstrapped() throws IOException {
-        foundThree(1);
+        foundThree(5); // n1 must reconnect before the voters have responded
         rollOut(NEW);
         assertServedBy(1, 2, 3);
         rollOut(OLD);
