@@ -214,7 +214,7 @@ class NewGroupRolloutTest {
 
     @Test
     void groupThatOnlyFormerMembersStoreIsNeitherPendingNorBootstrapped() throws IOException {
-        foundThree(5); // n1 must reconnect before the voters have responded
+        foundThree(8); // n1 must reconnect before the voters have responded
         rollOut(NEW);
         assertServedBy(1, 2, 3);
         rollOut(OLD);
