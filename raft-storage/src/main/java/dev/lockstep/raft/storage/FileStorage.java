@@ -7,12 +7,15 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.Storage;
+import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.io.MemoryShortage;
 import dev.lockstep.raft.storage.io.StagingBuffers;
 import dev.lockstep.raft.storage.snapshot.RateLimitedDisk;
 import dev.lockstep.raft.storage.snapshot.RateLimiter;
+import dev.lockstep.raft.storage.volume.SnapshotPlacement;
+import dev.lockstep.raft.storage.volume.VolumeChecks;
 import dev.lockstep.raft.storage.wal.LogOpener;
 import dev.lockstep.raft.storage.wal.LogSizeLimit;
 import dev.lockstep.raft.storage.wal.OpeningThread;
@@ -21,11 +24,12 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the logs and snapshots of all groups of a host in one directory. The groups share a
- * write-ahead log of preallocated segments. {@code docs/internals/disk-format.md} specifies the
- * files.
+ * Stores the logs and snapshots of all groups of a host, by default in one directory. The groups
+ * share a write-ahead log of preallocated segments. {@code docs/internals/disk-format.md} specifies
+ * the files.
  *
  * <p>Instances are immutable; each {@code with} method returns a copy.
  */
@@ -45,6 +49,7 @@ public final class FileStorage implements Storage {
     private static final int FIRST_SEGMENT_BYTES = 5 << 20;
 
     private final DiskOpener opener;
+    private final @Nullable VolumeOpener snapshots;
     private final RandomGenerator random;
     private final IoExecutors executors;
     private final int firstSegmentBytes;
@@ -56,8 +61,13 @@ public final class FileStorage implements Storage {
         Disk open() throws IOException;
     }
 
+    private interface VolumeOpener {
+        Disk open(Disk log) throws IOException;
+    }
+
     private FileStorage(
             DiskOpener opener,
+            @Nullable VolumeOpener snapshots,
             RandomGenerator random,
             IoExecutors executors,
             int firstSegmentBytes,
@@ -65,6 +75,7 @@ public final class FileStorage implements Storage {
             long logBytes,
             long snapshotBytesPerSecond) {
         this.opener = opener;
+        this.snapshots = snapshots;
         this.random = random;
         this.executors = executors;
         this.firstSegmentBytes = firstSegmentBytes;
@@ -85,6 +96,7 @@ public final class FileStorage implements Storage {
                     StagingBuffers.reserve();
                     return FileSystemDisk.in(directory);
                 },
+                null,
                 new SecureRandom(),
                 IoExecutors.THREADS,
                 FIRST_SEGMENT_BYTES,
@@ -107,6 +119,7 @@ public final class FileStorage implements Storage {
     static FileStorage on(Disk disk, RandomGenerator random, Executor preparing) {
         return new FileStorage(
                 () -> disk,
+                null,
                 random,
                 IoExecutors.none(preparing),
                 FIRST_SEGMENT_BYTES,
@@ -115,10 +128,54 @@ public final class FileStorage implements Storage {
                 0);
     }
 
+    /**
+     * Returns a copy that keeps snapshots in a separate directory, usually on another volume. A new
+     * host claims the directory. From then on, {@link #open} refuses any pair of directories but
+     * these two in their latest state. For an existing host, first run {@code lockstep storage
+     * move-snapshots}.
+     *
+     * @param directory a directory for this host alone, neither inside nor above the data
+     *     directory. It is created only for a new host
+     */
+    public FileStorage withSnapshotDirectory(Path directory) {
+        return withSnapshots(
+                log -> {
+                    if (log instanceof FileSystemDisk files) {
+                        VolumeChecks.checkPaths(files.path(), directory);
+                    }
+                    boolean isNew = !log.list().contains(FileNames.IDENTITY);
+                    return isNew ? FileSystemDisk.in(directory) : FileSystemDisk.at(directory);
+                });
+    }
+
+    /** Like {@link #withSnapshotDirectory}, for storage {@linkplain #on on a simulated disk}. */
+    public FileStorage withSnapshotDisk(Disk disk) {
+        return withSnapshots(log -> disk);
+    }
+
+    private FileStorage withSnapshots(VolumeOpener volume) {
+        return new FileStorage(
+                opener,
+                volume,
+                random,
+                executors,
+                firstSegmentBytes,
+                segmentBytes,
+                logBytes,
+                snapshotBytesPerSecond);
+    }
+
     /** Returns a copy whose segments grow from the given size, for tests. */
     FileStorage withFirstSegmentBytes(int bytes) {
         return new FileStorage(
-                opener, random, executors, bytes, segmentBytes, logBytes, snapshotBytesPerSecond);
+                opener,
+                snapshots,
+                random,
+                executors,
+                bytes,
+                segmentBytes,
+                logBytes,
+                snapshotBytesPerSecond);
     }
 
     /**
@@ -145,6 +202,7 @@ public final class FileStorage implements Storage {
         }
         return new FileStorage(
                 opener,
+                snapshots,
                 random,
                 executors,
                 firstSegmentBytes,
@@ -168,6 +226,7 @@ public final class FileStorage implements Storage {
     public FileStorage withLogBytes(long bytes) {
         return new FileStorage(
                 opener,
+                snapshots,
                 random,
                 executors,
                 firstSegmentBytes,
@@ -190,7 +249,14 @@ public final class FileStorage implements Storage {
                     "snapshot bytes per second must be positive, or 0 for no limit: " + bytes);
         }
         return new FileStorage(
-                opener, random, executors, firstSegmentBytes, segmentBytes, logBytes, bytes);
+                opener,
+                snapshots,
+                random,
+                executors,
+                firstSegmentBytes,
+                segmentBytes,
+                logBytes,
+                bytes);
     }
 
     /**
@@ -221,6 +287,18 @@ public final class FileStorage implements Storage {
         }
     }
 
+    private Disk limit(Disk disk) {
+        return snapshotBytesPerSecond == 0
+                ? disk
+                : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
+    }
+
+    private static boolean sharesSpace(Disk log, Disk volume) {
+        return log instanceof FileSystemDisk first
+                && volume instanceof FileSystemDisk second
+                && first.sharesSpaceWith(second);
+    }
+
     private LogStore openInThisThread(ClusterId cluster, NodeId node, boolean cut)
             throws IOException {
         LogSizeLimit bound =
@@ -228,15 +306,20 @@ public final class FileStorage implements Storage {
                         ? new LogSizeLimit(LogSizeLimit.DEFAULT_BYTES, segmentBytes, true)
                         : new LogSizeLimit(logBytes, segmentBytes);
         Disk disk = opener.open();
-        Disk limited =
-                snapshotBytesPerSecond == 0
-                        ? disk
-                        : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
+        Disk volume = snapshots == null ? null : snapshots.open(disk);
+        Disk limited = limit(volume == null ? disk : volume);
+        SnapshotPlacement placement =
+                volume == null
+                        ? new SnapshotPlacement(limited, null, true)
+                        : new SnapshotPlacement(disk, limited, sharesSpace(disk, volume));
         try {
             LogStore log =
-                    new LogOpener(limited, random, executors, bound, firstSegmentBytes, cut)
+                    new LogOpener(disk, placement, random, executors, bound, firstSegmentBytes, cut)
                             .open(cluster, node);
             if (disk instanceof FileSystemDisk files) {
+                files.waitForDescriptors();
+            }
+            if (volume instanceof FileSystemDisk files) {
                 files.waitForDescriptors();
             }
             return log;

@@ -14,10 +14,13 @@ import dev.lockstep.raft.storage.meta.FaultFiles;
 import dev.lockstep.raft.storage.meta.IdentityFile;
 import dev.lockstep.raft.storage.meta.PeersFile;
 import dev.lockstep.raft.storage.snapshot.SnapshotName;
+import dev.lockstep.raft.storage.volume.SnapshotMover;
+import dev.lockstep.raft.storage.volume.VolumeChecks;
 import dev.lockstep.raft.storage.wal.SharedLog;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
@@ -106,8 +109,9 @@ public final class StorageInspection {
      */
     public static void clearFaults(Disk disk, @Nullable GroupId group) throws IOException {
         FaultFiles faults = faults(disk);
-        HostIdentity last = IdentityFile.read(disk);
-        if (last != null && faults.ofDirectory() != null) {
+        IdentityFile.Stored stored = IdentityFile.load(disk);
+        if (stored != null && faults.ofDirectory() != null) {
+            HostIdentity last = stored.identity();
             IdentityFile.write(
                     disk,
                     new HostIdentity(
@@ -115,7 +119,8 @@ public final class StorageInspection {
                             last.node(),
                             last.incarnation(),
                             last.boot() + SKIPPED_BOOTS,
-                            last.bootNonce()));
+                            last.bootNonce()),
+                    stored.split());
         }
         if (group == null) {
             faults.clearAll();
@@ -127,6 +132,46 @@ public final class StorageInspection {
     /** Returns the disk of a data directory, for {@link #clearFaults}. */
     public static Disk writableDisk(Path directory) throws IOException {
         return FileSystemDisk.in(directory.toRealPath());
+    }
+
+    /** Returns where the directory's snapshot volume was last used, or null if it has none. */
+    public static @Nullable Path snapshotDirectory(Disk disk) throws IOException {
+        IdentityFile.Stored stored = IdentityFile.load(disk);
+        return stored == null || !stored.split()
+                ? null
+                : Path.of(VolumeChecks.link(disk).location());
+    }
+
+    /**
+     * Checks that a snapshot volume belongs to a data directory and is in step with it.
+     *
+     * @throws dev.lockstep.raft.model.StorageException if it does not
+     */
+    public static void checkSnapshotVolume(Disk disk, HostIdentity host, Disk volume)
+            throws IOException {
+        var unused = VolumeChecks.checkPair(disk, host, volume);
+    }
+
+    /**
+     * Moves the snapshots of a data directory, whose exclusive lock the caller holds. No snapshot
+     * is lost in a crash, and repeating the call completes the move.
+     *
+     * @param to the new snapshot directory, or null for the data directory
+     * @param lost whether to give up the present snapshot volume
+     */
+    public static void moveSnapshots(Path directory, @Nullable Path to, boolean lost)
+            throws IOException {
+        SnapshotMover mover =
+                new SnapshotMover(
+                        writableDisk(directory),
+                        location -> FileSystemDisk.at(Path.of(location)),
+                        new SecureRandom());
+        if (to == null) {
+            mover.moveBack(lost);
+        } else {
+            VolumeChecks.checkPaths(directory, to);
+            mover.moveTo(FileSystemDisk.in(to), lost);
+        }
     }
 
     private static FaultFiles faults(Disk disk) throws IOException {

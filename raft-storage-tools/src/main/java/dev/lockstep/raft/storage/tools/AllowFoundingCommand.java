@@ -26,13 +26,17 @@ final class AllowFoundingCommand {
 
     void run(boolean yes) throws IOException {
         HostIdentity identity;
+        Path volume;
         try (DataDirectory directory = DataDirectory.shared(path)) {
             identity = directory.identity();
+            volume = directory.snapshotVolume();
             printConsequences(directory);
         }
         terminal.confirm(yes);
+        FileStorage storage =
+                FileStorage.in(path.toRealPath()).withSegmentBytes(NewDirectory.SEGMENT_BYTES);
         StorageInspection.allowFounding(
-                FileStorage.in(path.toRealPath()).withSegmentBytes(NewDirectory.SEGMENT_BYTES),
+                volume == null ? storage : storage.withSnapshotDirectory(volume),
                 identity.cluster(),
                 identity.node());
         AuditRecord.now("allowed bootstrapping of new groups in " + path).appendTo(path);

@@ -96,6 +96,19 @@ final class DataDirectory implements Closeable {
         return OverlayDisk.of(path);
     }
 
+    /** Returns the separate snapshot directory, or null if the snapshots are beside the log. */
+    @Nullable Path snapshotVolume() throws IOException {
+        return StorageInspection.snapshotDirectory(view());
+    }
+
+    /** Returns a view of the snapshot volume, or refuses one that a host would refuse. */
+    OverlayDisk view(Path volume) throws IOException {
+        OverlayDisk view =
+                Files.isDirectory(volume) ? OverlayDisk.of(volume) : OverlayDisk.empty(volume);
+        StorageInspection.checkSnapshotVolume(view(), identity(), view);
+        return view;
+    }
+
     /**
      * Reads the host's identity.
      *
@@ -151,8 +164,11 @@ final class DataDirectory implements Closeable {
         return StorageInspection.openBeginning(storage(view), identity.cluster(), identity.node());
     }
 
-    private static FileStorage storage(OverlayDisk view) {
-        return FileStorage.on(view, new SecureRandom()).withSegmentBytes(VIEW_SEGMENT_BYTES);
+    private FileStorage storage(OverlayDisk view) throws IOException {
+        FileStorage storage =
+                FileStorage.on(view, new SecureRandom()).withSegmentBytes(VIEW_SEGMENT_BYTES);
+        Path volume = snapshotVolume();
+        return volume == null ? storage : storage.withSnapshotDisk(view(volume));
     }
 
     @Override

@@ -14,6 +14,7 @@ import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +34,10 @@ final class InspectCommand {
         terminal.print(
                 "%s: node %s of cluster %s", directory.path(), identity.node(), identity.cluster());
         terminal.print("  host incarnation %s, boot %d", identity.incarnation(), identity.boot());
+        Path volume = directory.snapshotVolume();
+        if (volume != null) {
+            terminal.print("  snapshots in %s", volume);
+        }
         peers(identity);
         LogSummary summary = directory.summary();
         terminal.print(

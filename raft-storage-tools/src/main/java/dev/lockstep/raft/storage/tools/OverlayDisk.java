@@ -28,6 +28,11 @@ final class OverlayDisk implements Disk {
         this.directory = directory;
     }
 
+    /** Returns the view of a directory that does not exist. */
+    static OverlayDisk empty(Path directory) {
+        return new OverlayDisk(directory);
+    }
+
     static OverlayDisk of(Path directory) throws IOException {
         return before(directory, null, 0);
     }

@@ -87,6 +87,9 @@ final class RescueCommand {
                 terminal.print("%s is a directory and is not copied.", entry);
             }
         }
+        if (Files.exists(from.path().resolve("snapshot-volume"))) {
+            terminal.print("The snapshot volume is not copied; it will belong to the copy.");
+        }
         terminal.confirm(yes);
         Path unfinished = Files.createDirectory(NewDirectory.unfinished(into));
         for (Path file : files(from.path())) {

@@ -30,7 +30,7 @@ import picocli.CommandLine.TypeConversionException;
                     + "directory that is in use is refused.",
             "cut, rescue, restore and recover explain the consequences, ask for "
                     + "confirmation and write a new directory.",
-            "allow-founding and clear-fault also ask, and update the directory in place."
+            "allow-founding, clear-fault and move-snapshots also ask, and work in place."
         },
         synopsisSubcommandLabel = "COMMAND",
         subcommands = HelpCommand.class,
@@ -378,6 +378,29 @@ final class StorageCommand {
             throws IOException {
         try (DataDirectory opened = DataDirectory.exclusive(directory)) {
             new ClearFaultCommand(opened, terminal()).run(group, yes);
+            return DONE;
+        }
+    }
+
+    @Command(
+            name = "move-snapshots",
+            description = {
+                "Moves the snapshots to a separate volume, to another one, or back.",
+                "The originals are deleted last. Repeat the command if it is interrupted."
+            })
+    int moveSnapshots(
+            @Parameters(paramLabel = "DIRECTORY") Path directory,
+            @Option(names = "--to", paramLabel = "DIRECTORY", description = "A new or empty directory, or the new path of the present volume.") @Nullable Path to,
+            @Option(names = "--back", description = "Keep the snapshots in the data directory.") boolean back,
+            @Option(names = "--lost", description = "Give up the present volume. Replicas fetch their state again.") boolean lost,
+            @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
+            throws IOException {
+        if (back == (to != null)) {
+            throw new ParameterException(
+                    spec().subcommands().get("move-snapshots"), "specify either --to or --back");
+        }
+        try (DataDirectory opened = DataDirectory.exclusive(directory)) {
+            new MoveSnapshotsCommand(opened, terminal()).run(to, lost, yes);
             return DONE;
         }
     }

@@ -16,6 +16,7 @@ import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -26,11 +27,13 @@ import org.jspecify.annotations.Nullable;
 final class VerifyCommand {
     private final DataDirectory directory;
     private final Terminal terminal;
+    private Path snapshotDirectory;
     private int found;
 
     VerifyCommand(DataDirectory directory, Terminal terminal) {
         this.directory = directory;
         this.terminal = terminal;
+        this.snapshotDirectory = directory.path();
     }
 
     /** Prints the report and returns whether the directory is intact. */
@@ -41,14 +44,14 @@ final class VerifyCommand {
                     "%s: node %s of cluster %s",
                     directory.path(), identity.node(), identity.cluster());
             peers(identity);
-            log();
+            log(findSnapshots());
             ClearFaultCommand.describeAll(directory).forEach(fault -> damage("FAULT", fault));
         } catch (StorageException e) {
             damage("the identity", e.getMessage());
             terminal.print("  the log cannot be verified without the identity");
         }
         int snapshots = 0;
-        for (String name : StorageInspection.snapshots(directory.view())) {
+        for (String name : StorageInspection.snapshots(OverlayDisk.of(snapshotDirectory))) {
             snapshot(name);
             snapshots++;
         }
@@ -67,7 +70,22 @@ final class VerifyCommand {
         }
     }
 
-    private void log() throws IOException {
+    /** Returns false if the directory's snapshot volume is missing or the wrong one. */
+    private boolean findSnapshots() throws IOException {
+        try {
+            Path volume = directory.snapshotVolume();
+            if (volume != null) {
+                terminal.print("checked the snapshot volume %s", directory.view(volume));
+                snapshotDirectory = volume;
+            }
+            return true;
+        } catch (StorageException e) {
+            damage("the snapshot volume", e.getMessage());
+            return false;
+        }
+    }
+
+    private void log(boolean hasSnapshots) throws IOException {
         LogSummary summary = directory.summary();
         for (StoredDamage damage : summary.damages()) {
             log(summary, damage);
@@ -85,7 +103,9 @@ final class VerifyCommand {
                 summary.batches(),
                 summary.records(),
                 summary.groups().size());
-        checkRecovery(summary);
+        if (hasSnapshots) {
+            checkRecovery(summary);
+        }
     }
 
     private void log(LogSummary summary, StoredDamage damage) {
@@ -166,7 +186,7 @@ final class VerifyCommand {
     }
 
     private InputStream stream(String name) throws IOException {
-        return Files.newInputStream(directory.path().resolve(name));
+        return Files.newInputStream(snapshotDirectory.resolve(name));
     }
 
     private void damage(String where, @Nullable String what) {

@@ -52,6 +52,24 @@ public final class FileSystemDisk implements Disk {
         return new FileSystemDisk(absolute);
     }
 
+    /** Opens a directory without creating it. */
+    public static FileSystemDisk at(Path directory) throws IOException {
+        return new FileSystemDisk(Directories.resolve(directory));
+    }
+
+    public Path path() {
+        return directory;
+    }
+
+    /** Returns whether both directories are on one file system; true if that is unknown. */
+    public boolean sharesSpaceWith(FileSystemDisk other) {
+        try {
+            return Files.getFileStore(directory).equals(Files.getFileStore(other.directory));
+        } catch (IOException e) {
+            return true;
+        }
+    }
+
     /**
      * Resolves the path. The first release read {@code link/../data} as {@code data}; a host that
      * has its log there must not start empty somewhere else.

@@ -33,6 +33,7 @@ public record AtomicFile(
     public static final String TEMP_SUFFIX = ".tmp";
     static final int ENVELOPE_BYTES = 20;
 
+    private static final int VERSION_AT = 8;
     private static final int LENGTH_AT = 12;
     private static final int CHECKSUM_AT = 16;
 
@@ -52,9 +53,7 @@ public record AtomicFile(
      * @throws DiskFullException if there is no space; the file then has its old or its new contents
      */
     void replace(Disk disk, ByteBuffer begun) throws IOException {
-        ByteBuffer bytes = begun.flip();
-        bytes.putInt(LENGTH_AT, bytes.limit());
-        bytes.putInt(CHECKSUM_AT, checksum(bytes));
+        ByteBuffer bytes = seal(begun);
         removeTemp(disk);
         try {
             writeTemp(disk, bytes.duplicate());
@@ -65,6 +64,21 @@ public record AtomicFile(
             return;
         }
         disk.syncDirectory();
+    }
+
+    /** Updates the file in place and durably. Its size and later sectors must stay the same. */
+    void updateFirstSector(Disk disk, ByteBuffer begun) throws IOException {
+        ByteBuffer bytes = seal(begun);
+        try (Disk.File file = disk.open(name)) {
+            file.write(bytes.limit(Math.min(bytes.limit(), Blocks.BYTES)), 0);
+            file.sync();
+        }
+    }
+
+    private static ByteBuffer seal(ByteBuffer begun) {
+        ByteBuffer bytes = begun.flip();
+        bytes.putInt(LENGTH_AT, bytes.limit());
+        return bytes.putInt(CHECKSUM_AT, checksum(bytes));
     }
 
     private void writeTemp(Disk disk, ByteBuffer bytes) throws IOException {
@@ -114,6 +128,16 @@ public record AtomicFile(
      * @throws StorageException if the file is corrupt, unreadable or has another format version
      */
     ByteBuffer read(Disk disk) throws IOException {
+        ByteBuffer bytes = readAnyVersion(disk);
+        checkVersion(disk, bytes);
+        return bytes;
+    }
+
+    static int versionOf(ByteBuffer file) {
+        return file.getInt(VERSION_AT);
+    }
+
+    ByteBuffer readAnyVersion(Disk disk) throws IOException {
         ByteBuffer bytes;
         try (Disk.File file = disk.open(name)) {
             bytes = readAll(file, disk);
@@ -121,13 +145,17 @@ public record AtomicFile(
         if (bytes.limit() < ENVELOPE_BYTES || bytes.getLong() != magic) {
             throw corrupt(disk, 0, "this is not a " + content);
         }
-        int found = bytes.getInt();
-        int length = bytes.getInt();
+        int length = bytes.position(LENGTH_AT).getInt();
         int claimed = bytes.getInt();
         bytes.putInt(CHECKSUM_AT, 0);
         if (length != bytes.limit() || checksum(bytes) != claimed) {
             throw corrupt(disk, CHECKSUM_AT, "the " + content + " fails its checksum");
         }
+        return bytes;
+    }
+
+    void checkVersion(Disk disk, ByteBuffer file) throws StorageException {
+        int found = versionOf(file);
         if (found != version) {
             throw new StorageException(
                     new Fault(
@@ -141,7 +169,6 @@ public record AtomicFile(
                                     + version
                                     + ". Nothing was changed. Open it with the version that wrote it."));
         }
-        return bytes;
     }
 
     private ByteBuffer readAll(Disk.File file, Disk disk) throws StorageException {

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.storage.meta;
 
 import dev.lockstep.raft.model.ClusterId;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.StorageException;
 import dev.lockstep.raft.spi.HostIdentity;
@@ -31,16 +32,36 @@ import org.jspecify.annotations.Nullable;
 public final class IdentityFile {
     static final int FORMAT_VERSION = 1;
 
-    private static final AtomicFile FILE =
-            new AtomicFile(
-                    FileNames.IDENTITY,
-                    0x4c4f434b53544944L,
-                    FORMAT_VERSION,
-                    4096,
-                    "host identity file",
-                    StorageErrors.ADVICE);
+    static final long MAGIC = 0x4c4f434b53544944L;
+
+    /** The same contents. A release that would miss the snapshot volume refuses this version. */
+    private static final int SPLIT_VERSION = 101;
+
+    private static final AtomicFile FILE = file(FORMAT_VERSION);
+    private static final AtomicFile SPLIT_FILE = file(SPLIT_VERSION);
+
+    /**
+     * The file's contents.
+     *
+     * @param split whether the snapshots are on a separate volume
+     */
+    public record Stored(HostIdentity identity, boolean split) {}
 
     private IdentityFile() {}
+
+    private static AtomicFile file(int version) {
+        return new AtomicFile(
+                FileNames.IDENTITY,
+                MAGIC,
+                version,
+                4096,
+                "host identity file",
+                StorageErrors.ADVICE);
+    }
+
+    static boolean isHostVersion(int version) {
+        return version == FORMAT_VERSION || version == SPLIT_VERSION;
+    }
 
     /**
      * Reads the identity, or returns null if the directory has none.
@@ -48,10 +69,33 @@ public final class IdentityFile {
      * @throws StorageException if the file is corrupt or has another format version
      */
     public static @Nullable HostIdentity read(Disk disk) throws IOException {
+        Stored stored = load(disk);
+        return stored == null ? null : stored.identity();
+    }
+
+    /** Like {@link #read}, but also returns the layout. */
+    public static @Nullable Stored load(Disk disk) throws IOException {
         if (!FILE.isIn(disk)) {
             return null;
         }
-        ByteBuffer bytes = FILE.read(disk);
+        ByteBuffer bytes = FILE.readAnyVersion(disk);
+        int version = AtomicFile.versionOf(bytes);
+        if (version == VolumeIdentity.FORMAT_VERSION) {
+            throw new StorageException(
+                    new Fault(
+                            Fault.Code.WRONG_DIRECTORY,
+                            disk
+                                    + " is a snapshot volume, but was given as the data directory."
+                                    + " Nothing was changed. Check whether the two paths or their"
+                                    + " mounts are exchanged."));
+        }
+        if (version != SPLIT_VERSION) {
+            FILE.checkVersion(disk, bytes);
+        }
+        return new Stored(decode(disk, bytes), version == SPLIT_VERSION);
+    }
+
+    private static HostIdentity decode(Disk disk, ByteBuffer bytes) throws StorageException {
         try {
             long boot = bytes.getLong();
             long nonce = bytes.getLong();
@@ -77,9 +121,18 @@ public final class IdentityFile {
         return nonces;
     }
 
-    /** Replaces the file durably. */
+    /** Replaces the file durably, in a directory that holds its own snapshots. */
     public static void write(Disk disk, HostIdentity identity) throws IOException {
-        ByteBuffer bytes = FILE.begin();
+        write(disk, identity, false);
+    }
+
+    /**
+     * Replaces the file durably.
+     *
+     * @param split whether the snapshots are on a separate volume
+     */
+    public static void write(Disk disk, HostIdentity identity, boolean split) throws IOException {
+        ByteBuffer bytes = (split ? SPLIT_FILE : FILE).begin();
         bytes.putLong(identity.boot()).putLong(identity.bootNonce());
         ValueCodec.putUuid(bytes, identity.incarnation());
         ValueCodec.putName(bytes, identity.cluster().value());

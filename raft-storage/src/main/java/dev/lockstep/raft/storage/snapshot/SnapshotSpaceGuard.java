@@ -20,16 +20,17 @@ public final class SnapshotSpaceGuard {
     private final Disk disk;
     private final long segmentBytes;
     private final long checkIntervalBytes;
-    private final BooleanSupplier logIsFull;
+    private final BooleanSupplier logNeedsNoSpace;
 
     /**
-     * @param logIsFull whether the log is at its limit; called from any thread
+     * @param logNeedsNoSpace whether the log is at its limit or on another volume; called from any
+     *     thread
      */
-    public SnapshotSpaceGuard(Disk disk, long segmentBytes, BooleanSupplier logIsFull) {
+    public SnapshotSpaceGuard(Disk disk, long segmentBytes, BooleanSupplier logNeedsNoSpace) {
         this.disk = disk;
         this.segmentBytes = segmentBytes;
         this.checkIntervalBytes = segmentBytes / CHECKS_PER_SEGMENT;
-        this.logIsFull = logIsFull;
+        this.logNeedsNoSpace = logNeedsNoSpace;
     }
 
     /**
@@ -78,7 +79,7 @@ public final class SnapshotSpaceGuard {
                 unchecked += count;
                 if (unchecked > checkIntervalBytes) {
                     unchecked = 0;
-                    check(snapshot, count, logIsFull.getAsBoolean() ? 0 : reserve);
+                    check(snapshot, count, logNeedsNoSpace.getAsBoolean() ? 0 : reserve);
                 }
                 out.write(bytes, from, count);
             }

@@ -25,6 +25,7 @@ import dev.lockstep.raft.storage.segment.SegmentPreallocator;
 import dev.lockstep.raft.storage.segment.SegmentSizes;
 import dev.lockstep.raft.storage.segment.SpareFiles;
 import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
+import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LogOpener {
     private final Disk disk;
+    private final SnapshotPlacement placement;
     private final RandomGenerator random;
     private final IoExecutors executors;
     private final SegmentSizes sizes;
@@ -56,12 +58,14 @@ public final class LogOpener {
 
     public LogOpener(
             Disk disk,
+            SnapshotPlacement placement,
             RandomGenerator random,
             IoExecutors executors,
             LogSizeLimit bound,
             int firstSegmentBytes,
             boolean cut) {
         this.disk = disk;
+        this.placement = placement;
         this.random = random;
         this.executors = executors;
         this.sizes =
@@ -74,7 +78,13 @@ public final class LogOpener {
     }
 
     public LogStore open(ClusterId cluster, NodeId node) throws IOException {
-        Closeable lock = disk.lock();
+        Closeable logLock = disk.lock();
+        Closeable lock =
+                () -> {
+                    try (logLock) {
+                        placement.close();
+                    }
+                };
         try {
             return open(lock, cluster, node);
         } catch (IOException | RuntimeException | Error e) {
@@ -100,7 +110,8 @@ public final class LogOpener {
     private LogStore open(Closeable lock, ClusterId cluster, NodeId node) throws IOException {
         List<String> files = disk.list();
         List<String> names = files.stream().filter(FileNames::isSegment).toList();
-        HostIdentity identity = IdentityFile.read(disk);
+        IdentityFile.Stored stored = IdentityFile.load(disk);
+        HostIdentity identity = stored == null ? null : stored.identity();
         boolean isNew = identity == null;
         if (identity == null) {
             if (files.contains(FileNames.RETIRED_IDENTITY)) {
@@ -113,6 +124,7 @@ public final class LogOpener {
             identity = new HostIdentity(cluster, node, Uuids.draw(random), 0, 0);
         }
         checkOwner(identity, cluster, node);
+        placement.check(isNew ? null : identity, stored != null && stored.split());
         checkLogIsThere(names, identity);
         openSegments(names, identity.incarnation());
         Recovery recovery =
@@ -139,7 +151,12 @@ public final class LogOpener {
         if (files.contains(SegmentFactory.TEMP_NAME)) {
             disk.delete(SegmentFactory.TEMP_NAME);
         }
-        SnapshotFiles.removeUnfinished(disk);
+        if (isNew) {
+            placement.create(identity, random);
+        } else {
+            placement.attach(identity, random);
+        }
+        SnapshotFiles.removeUnfinished(placement.disk());
         indexFile.removeLeftover();
         PeersFile.removeLeftovers(disk);
         if (peers == null) {
@@ -149,7 +166,8 @@ public final class LogOpener {
         FaultFiles faults = new FaultFiles(disk, files);
         if (isNew) {
             faults.clearAll(); // the state that they describe is gone
-            IdentityFile.write(disk, identity);
+            IdentityFile.write(disk, identity, placement.isSeparate());
+            placement.attach(identity, random);
         }
         SegmentFactory factory = new SegmentFactory(disk, identity.incarnation());
         SpareFiles spares = new SpareFiles(disk, sizes);
@@ -162,9 +180,9 @@ public final class LogOpener {
             recovery = new Recovery(indexFile, disk, node, segments, executors.preparing());
         }
         recovery.makeDurable();
-        SnapshotFiles.deleteAll(disk, recovery.replicas().definitelyRemoved());
+        SnapshotFiles.deleteAll(placement.disk(), recovery.replicas().definitelyRemoved());
         HostIdentity boot = identity.next(random.nextLong());
-        IdentityFile.write(disk, boot);
+        IdentityFile.write(disk, boot, placement.isSeparate());
         PeerBootStore peerBoots = new PeerBootStore(disk, peers, executors.preparing());
         return start(lock, boot, recovery, made, peerBoots, faults);
     }
@@ -193,6 +211,7 @@ public final class LogOpener {
         SharedLog log =
                 new SharedLog(
                         disk,
+                        placement,
                         lock,
                         boot,
                         recovery,

@@ -19,6 +19,7 @@ public final class LogSizeLimit {
     private final long baseBytes;
     private final long segmentBytes;
     private final boolean automatic;
+    private boolean sharesSpace = true;
     private volatile long bytes;
     private volatile boolean lowOnSpace;
 
@@ -48,6 +49,11 @@ public final class LogSizeLimit {
         this.automatic = automatic;
     }
 
+    /** Sets whether snapshots take free space from the log, as they do by default. */
+    void setSharesSpace(boolean shares) {
+        sharesSpace = shares;
+    }
+
     long bytes() {
         return bytes;
     }
@@ -67,7 +73,7 @@ public final class LogSizeLimit {
         // The limit falls only as the log does, so that a deleted snapshot causes no backpressure.
         bytes = Math.max(wanted, Math.min(bytes, 2 * used));
         // The next snapshot may be twice as large. One in progress is already taking its space.
-        long next = snapshots.writing() ? 0 : 2 * snapshots.largestBytes();
+        long next = snapshots.writing() || !sharesSpace ? 0 : 2 * snapshots.largestBytes();
         lowOnSpace = freeBytes < next + MIN_SEGMENTS * segmentBytes;
     }
 

@@ -28,6 +28,7 @@ import dev.lockstep.raft.storage.segment.SegmentPreallocator;
 import dev.lockstep.raft.storage.segment.Segments;
 import dev.lockstep.raft.storage.snapshot.SnapshotFiles;
 import dev.lockstep.raft.storage.snapshot.SnapshotSpaceGuard;
+import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ public final class SharedLog implements LogStore {
 
     SharedLog(
             Disk disk,
+            SnapshotPlacement placement,
             Closeable lock,
             HostIdentity identity,
             Recovery recovery,
@@ -85,9 +87,12 @@ public final class SharedLog implements LogStore {
         this.writer = new WalWriter(recovery, segments, preallocator, executors);
         this.snapshots =
                 new SnapshotFiles(
-                        disk,
+                        placement.disk(),
                         new SnapshotSpaceGuard(
-                                disk, bound.segmentBytes(), () -> bound.isFull(segments.bytes())));
+                                placement.disk(),
+                                bound.segmentBytes(),
+                                () -> !placement.sharesSpace() || bound.isFull(segments.bytes())));
+        bound.setSharesSpace(placement.sharesSpace());
         this.reader = new EntryReader(disk, segments);
         CorruptSegments damaged = recovery.damaged();
         damaged.found().forEach(segments::markCorrupt);

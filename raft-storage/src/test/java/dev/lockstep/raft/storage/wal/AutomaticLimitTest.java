@@ -13,6 +13,7 @@ import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.Samples;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
+import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
@@ -65,6 +66,15 @@ class AutomaticLimitTest {
     }
 
     @Test
+    void snapshotsOnAnotherVolumeNeedNoSpaceBesideTheLog() {
+        limit.setSharesSpace(false);
+        limit.adjust(51, new SnapshotFootprint(100, 100, false), 4);
+        assertThat(limit.needsSnapshots(51)).isFalse();
+        limit.adjust(51, new SnapshotFootprint(100, 100, false), 3);
+        assertThat(limit.needsSnapshots(51)).isTrue();
+    }
+
+    @Test
     void limitFallsOnlyAsTheLogDoes() {
         limit.adjust(200, new SnapshotFootprint(100, 100, false), Long.MAX_VALUE);
         limit.adjust(200, new SnapshotFootprint(0, 0, false), Long.MAX_VALUE);
@@ -76,7 +86,13 @@ class AutomaticLimitTest {
     private LogStore open(boolean automatic) throws IOException {
         LogSizeLimit bound = new LogSizeLimit(8L * SEGMENT, SEGMENT, automatic);
         return new LogOpener(
-                        disk, new Random(1), IoExecutors.none(Runnable::run), bound, SEGMENT, false)
+                        disk,
+                        new SnapshotPlacement(disk, null, true),
+                        new Random(1),
+                        IoExecutors.none(Runnable::run),
+                        bound,
+                        SEGMENT,
+                        false)
                 .open(Samples.CLUSTER, Samples.NODE);
     }
 }
