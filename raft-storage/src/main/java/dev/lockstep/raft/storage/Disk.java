@@ -27,6 +27,11 @@ public interface Disk {
         return Long.MAX_VALUE;
     }
 
+    /** Returns the size of the volume in bytes, or 0 if it is unknown. */
+    default long totalBytes() throws IOException {
+        return 0;
+    }
+
     /**
      * Locks the directory against other processes until the result is closed.
      *

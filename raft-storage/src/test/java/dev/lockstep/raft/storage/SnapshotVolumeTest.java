@@ -83,6 +83,9 @@ class SnapshotVolumeTest {
         assertThat(StorageInspection.snapshots(log)).isEmpty();
         assertThat(StorageInspection.snapshots(volume)).hasSize(1);
         try (LogStore store = open(log, volume)) {
+            assertThat(store.volumes())
+                    .extracting(LogStore.Volume::contents)
+                    .containsExactly("log", "snapshot");
             store.remove(GROUP);
         }
         assertThat(volume.list()).containsExactly("identity");
@@ -289,11 +292,11 @@ class SnapshotVolumeTest {
             var id = store.snapshots().list(GROUP).get(0);
             Files.move(snapshots, root.resolve("away"));
             Files.createDirectory(snapshots);
-            assertThatThrownBy(() -> compact(store)).hasMessageContaining("is unavailable");
             assertThatThrownBy(() -> store.snapshots().open(GROUP, id))
                     .hasMessageContaining("is unavailable");
             assertThatThrownBy(() -> Samples.snapshot(store, GROUP, new LogPosition(1, 2)))
                     .hasMessageContaining("is unavailable");
+            assertThatThrownBy(() -> compact(store)).hasMessageContaining("is unavailable");
         }
         assertThatThrownBy(() -> storage.open(CLUSTER, NODE)).hasMessageContaining("Mount");
         assertThat(snapshots).isEmptyDirectory();

@@ -390,9 +390,19 @@ final class StorageCommand {
             })
     int moveSnapshots(
             @Parameters(paramLabel = "DIRECTORY") Path directory,
-            @Option(names = "--to", paramLabel = "DIRECTORY", description = "A new or empty directory, or the new path of the present volume.") @Nullable Path to,
-            @Option(names = "--back", description = "Keep the snapshots in the data directory.") boolean back,
-            @Option(names = "--lost", description = "Give up the present volume. Replicas fetch their state again.") boolean lost,
+            @Option(
+                            names = "--to",
+                            paramLabel = "DIRECTORY",
+                            description =
+                                    "A new or empty directory, or the new path of the present volume.")
+                    @Nullable Path to,
+            @Option(names = "--back", description = "Keep the snapshots in the data directory.")
+                    boolean back,
+            @Option(
+                            names = "--lost",
+                            description =
+                                    "Give up the present volume. Replicas fetch their state again.")
+                    boolean lost,
             @Option(names = "--yes", description = "Do not ask for confirmation.") boolean yes)
             throws IOException {
         if (back == (to != null)) {

@@ -42,7 +42,8 @@ class MoveSnapshotsTest {
         assertThat(verified.exit()).isEqualTo(StorageCommand.DAMAGED);
         assertThat(verified.out()).contains("Mount the volume");
         Path recovered = root.resolve("new");
-        Result refused = Tool.run("recover", data, "--into", recovered, "--cluster", "new", "--yes");
+        Result refused =
+                Tool.run("recover", data, "--into", recovered, "--cluster", "new", "--yes");
         assertThat(refused.err()).contains("Mount the volume");
         assertThat(recovered).doesNotExist();
 

@@ -148,6 +148,11 @@ public final class FileSystemDisk implements Disk {
     }
 
     @Override
+    public long totalBytes() throws IOException {
+        return directory.toFile().getTotalSpace();
+    }
+
+    @Override
     public Closeable lock() throws IOException {
         DirectoryLock lock;
         try {

@@ -23,6 +23,11 @@ public final class RateLimitedDisk implements Disk {
     }
 
     @Override
+    public long totalBytes() throws IOException {
+        return disk.totalBytes();
+    }
+
+    @Override
     public Closeable lock() throws StorageException, IOException {
         return disk.lock();
     }

@@ -58,7 +58,10 @@ public final class SnapshotMover {
     public void moveTo(Disk target, boolean lost) throws IOException {
         VolumeIdentity found = VolumeChecks.identity(target);
         if (split && found != null && isLinked(found)) {
-            finishAt(target, found.stamp());
+            Closeable lock = target.lock();
+            try (lock) {
+                finishAt(target, VolumeChecks.checkPair(log, host, target).stamp());
+            }
             return;
         }
         Disk source = source(lost);
@@ -78,9 +81,8 @@ public final class SnapshotMover {
                 new VolumeLink(new VolumeStamp(0, stamp.nonce()), stamp, target.toString())
                         .write(log);
                 IdentityFile.write(log, host, true);
-                VolumeIdentity.of(host, stamp).restamp(target);
+                finishAt(target, stamp);
             }
-            finishAt(target, stamp);
             if (!source.equals(log)) {
                 release(source);
             }
@@ -89,13 +91,10 @@ public final class SnapshotMover {
 
     /** Completes a move whose switch was written, or records where the volume is mounted now. */
     private void finishAt(Disk target, VolumeStamp stamp) throws IOException {
-        Closeable lock = target.lock();
-        try (lock) {
-            log.syncDirectory();
-            VolumeIdentity.of(host, stamp).write(target);
-            new VolumeLink(stamp, stamp, target.toString()).write(log);
-            deleteSnapshots(log);
-        }
+        log.syncDirectory();
+        VolumeIdentity.of(host, stamp).write(target);
+        new VolumeLink(stamp, stamp, target.toString()).write(log);
+        deleteSnapshots(log);
     }
 
     /**

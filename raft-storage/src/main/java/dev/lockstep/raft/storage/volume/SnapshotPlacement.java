@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.volume;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.spi.HostIdentity;
+import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.storage.Disk;
 import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.meta.VolumeIdentity;
@@ -10,6 +11,7 @@ import dev.lockstep.raft.storage.meta.VolumeLink;
 import dev.lockstep.raft.storage.meta.VolumeStamp;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,6 +50,17 @@ public final class SnapshotPlacement implements Closeable {
     /** Returns the disk that holds the snapshots. */
     public Disk disk() {
         return attached == null ? log : attached;
+    }
+
+    /** Measures the space of the log's volume, and of the snapshots' if they have their own. */
+    public List<LogStore.Volume> volumes() throws IOException {
+        return volume == null
+                ? List.of(measure("log and snapshot", log))
+                : List.of(measure("log", log), measure("snapshot", disk()));
+    }
+
+    private static LogStore.Volume measure(String contents, Disk disk) throws IOException {
+        return new LogStore.Volume(contents, disk.usableBytes(), disk.totalBytes());
     }
 
     /**

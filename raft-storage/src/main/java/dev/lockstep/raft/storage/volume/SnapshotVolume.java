@@ -117,6 +117,11 @@ final class SnapshotVolume implements Disk {
     }
 
     @Override
+    public long totalBytes() throws IOException {
+        return volume.totalBytes();
+    }
+
+    @Override
     public Closeable lock() throws IOException {
         return volume.lock();
     }

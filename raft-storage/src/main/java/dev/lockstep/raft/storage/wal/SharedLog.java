@@ -49,6 +49,7 @@ public final class SharedLog implements LogStore {
     private static final long BYTES_PER_SYNC = 1 << 20;
 
     private final Closeable lock;
+    private final SnapshotPlacement placement;
     private final HostIdentity identity;
     private final Replicas replicas;
     private final Segments segments;
@@ -78,6 +79,7 @@ public final class SharedLog implements LogStore {
             throws IOException {
         this.guard = new FailStopGuard(disk);
         this.lock = lock;
+        this.placement = placement;
         this.identity = identity;
         this.replicas = recovery.replicas();
         this.segments = new Segments(recovery.used());
@@ -283,6 +285,11 @@ public final class SharedLog implements LogStore {
     @Override
     public boolean isFreeing() {
         return reclaimer.isFreeing();
+    }
+
+    @Override
+    public List<Volume> volumes() throws IOException {
+        return placement.volumes();
     }
 
     @Override
