@@ -84,7 +84,9 @@ final class Keys {
 
     static final List<Key<FileStorage>> STORAGE =
             List.of(
-                    key("storage.snapshot-directory", (b, v) -> b.withSnapshotDirectory(Values.path(v))),
+                    key(
+                            "storage.snapshot-directory",
+                            (b, v) -> b.withSnapshotDirectory(Values.path(v))),
                     key("storage.segment-bytes", (b, v) -> b.withSegmentBytes(intBytes(v))),
                     key(
                             "storage.log-bytes",
