@@ -105,18 +105,28 @@ public final class LogClock {
         long latest = reply.millis() - elapsedMillis(reply.sentNanos());
         if (!reply.confirmed()) {
             if (!confirmed) {
-                addEstimate(peer, earliest);
+                addEstimate(peer, nearest(estimatedBase, earliest, latest));
             }
             return false;
         }
         if (base < earliest) {
             base = earliest;
         } else if (base > latest && (fromLeader || !confirmed)) {
-            // A clock that is far off says nothing, and the earliest time expires nothing early.
-            base = base - latest > latest - earliest ? earliest : latest;
+            base = nearest(base, earliest, latest);
         }
         confirm();
         return true;
+    }
+
+    /**
+     * Returns the base within a reply's bounds that is nearest to the local one, so that a slow
+     * reply does not move a correct clock. A clock that is far off says nothing, and the earliest
+     * time expires nothing early.
+     */
+    private static long nearest(long local, long earliest, long latest) {
+        return local - latest > latest - earliest
+                ? earliest
+                : Math.max(earliest, Math.min(local, latest));
     }
 
     private void addEstimate(NodeId peer, long peerBase) {
