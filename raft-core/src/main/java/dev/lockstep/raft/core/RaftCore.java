@@ -235,6 +235,16 @@ public final class RaftCore {
         return state.health.fullDiskLag.isLagging();
     }
 
+    /** Returns the factor by which this replica stretches its waits for peers. */
+    public int slowdown() {
+        return state.env.slowdown();
+    }
+
+    /** Stretches the waits for peers, which moves the deadline. Leases are not affected. */
+    public void slowdown(int factor) {
+        state.env.slowdown(factor);
+    }
+
     /** Returns the readiness estimate, to which the host reports opening and closing. */
     public Readiness readiness() {
         return state.health.readiness;

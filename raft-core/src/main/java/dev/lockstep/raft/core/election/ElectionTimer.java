@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ElectionTimer {
     private static final int HIGHEST_PRIORITY = 100;
+    private static final int SPREAD_STEPS = 1_000;
 
     private final Environment env;
     private final DurabilityTracker disk;
@@ -61,6 +62,16 @@ public final class ElectionTimer {
     }
 
     public long deadlineNanos() {
-        return backoff == null ? deadlineNanos : deadlineNanos + backoff.delayNanos();
+        long due = backoff == null ? deadlineNanos : deadlineNanos + backoff.delayNanos();
+        return env.slowdown() == 1 ? due : due + stretchNanos();
+    }
+
+    /**
+     * Returns one to two times the growth of the timeout, so that the spread between rivals grows
+     * with it. The low digits of the deadline are already random.
+     */
+    private long stretchNanos() {
+        long growth = env.stretchedTimeoutNanos() - env.electionTimeoutNanos();
+        return growth + growth / SPREAD_STEPS * Math.floorMod(deadlineNanos, SPREAD_STEPS);
     }
 }

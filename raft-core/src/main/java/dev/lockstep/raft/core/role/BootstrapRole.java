@@ -151,7 +151,9 @@ public final class BootstrapRole extends RoleState {
 
     @Override
     public long deadlineNanos() {
-        return nextRoundNanos;
+        // The first round after a reset carries news, so only retries wait for overloaded hosts.
+        boolean isRetry = waitNanos > state.env.heartbeatNanos();
+        return nextRoundNanos + (isRetry ? (state.env.slowdown() - 1) * waitNanos : 0);
     }
 
     @Override

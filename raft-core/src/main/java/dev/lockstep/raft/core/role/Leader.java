@@ -227,8 +227,8 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
 
     @Override
     public void onDeadline() {
-        nextHeartbeatNanos = state.env.now() + state.env.heartbeatNanos();
-        if (followers.silenceNanos() >= state.env.electionTimeoutNanos()) {
+        nextHeartbeatNanos = state.env.now() + heartbeatIntervalNanos();
+        if (followers.silenceNanos() >= state.env.stretchedTimeoutNanos()) {
             onResign(); // another leader may already exist (§6.2)
             return;
         }
@@ -236,7 +236,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             transfer.abort();
             transfer = null;
         }
-        long patience = state.env.electionTimeoutNanos() / 2;
+        long patience = state.env.stretchedTimeoutNanos() / 2;
         for (Progress follower : followers) {
             if (follower.isStuck(state.env.now(), patience)) {
                 follower.probeAgain();
@@ -266,9 +266,16 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         reconfiguration.onHeartbeat();
     }
 
+    /** Sheds load from overloaded hosts, but stays within the timeout of a healthy follower. */
+    private long heartbeatIntervalNanos() {
+        long interval = state.env.heartbeatNanos();
+        long longest = Math.max(interval, state.env.electionTimeoutNanos() / 2);
+        return Math.min(state.env.slowdown() * interval, longest);
+    }
+
     private void sendHeartbeats() {
         leases.sent();
-        boolean cutOff = followers.silenceNanos() >= state.env.electionTimeoutNanos() / 2;
+        boolean cutOff = followers.silenceNanos() >= state.env.stretchedTimeoutNanos() / 2;
         for (Progress follower : followers) {
             if (follower.isReplaced()) {
                 continue;

@@ -27,6 +27,7 @@ public final class Environment {
     private long nowNanos;
     private long wallMillis;
     private long logMillis;
+    private int slowdown = 1;
 
     public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
         this.self = recovered.id();
@@ -50,6 +51,20 @@ public final class Environment {
 
     public long heartbeatNanos() {
         return options.heartbeatInterval().toNanos();
+    }
+
+    /** Returns the factor by which overloaded hosts lengthen waits for peers; normally 1. */
+    public int slowdown() {
+        return slowdown;
+    }
+
+    public void slowdown(int factor) {
+        slowdown = factor;
+    }
+
+    /** Returns how long a peer may be silent. Leases and promises must never depend on it. */
+    public long stretchedTimeoutNanos() {
+        return slowdown * electionTimeoutNanos();
     }
 
     public SplittableRandom random() {

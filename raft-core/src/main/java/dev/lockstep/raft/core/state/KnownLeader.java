@@ -42,7 +42,7 @@ public final class KnownLeader {
     public boolean isHeard() {
         return replica != null
                 && (replica.equals(env.self())
-                        || (env.now() - heardNanos < env.electionTimeoutNanos()
+                        || (env.now() - heardNanos < env.stretchedTimeoutNanos()
                                 && !cutOff
                                 && !hint.isActive()));
     }

@@ -371,9 +371,13 @@ public final class Replica implements SnapshotOwner {
                 long now = clockNanos;
                 long wallMillis = clockWallMillis;
                 long logMillis = logTime.advance(now, wallMillis);
+                if (event instanceof Event.Wake) {
+                    messages.probePeers(now);
+                }
                 if (wakeNanos() <= now
                         || (event instanceof Event.Received received
                                 && received.message() instanceof RequestPreVote)) {
+                    updateSlowdown(now);
                     for (Event.SlowLink link : slowLinks(now)) {
                         core.step(now, wallMillis, link);
                     }
@@ -395,6 +399,10 @@ public final class Replica implements SnapshotOwner {
         }
     }
 
+    private void updateSlowdown(long now) {
+        core.slowdown(host.replicas().delays().slowdown(core, view.configuration(), now));
+    }
+
     private void readClocks() {
         clockNanos = host.clock().nanoTime();
         clockWallMillis = host.clock().wallMillis();
@@ -408,7 +416,8 @@ public final class Replica implements SnapshotOwner {
 
     /** Returns whether this host has stalled, so that messages from peers may still be unread. */
     private boolean hostStalled(long now) {
-        long timeout = options.electionTimeout().toNanos() / 2;
+        // Stretched, or a starved follower would take every timer for a pause and never campaign.
+        long timeout = core.slowdown() * options.electionTimeout().toNanos() / 2;
         long deadline = core.deadlineNanos();
         return deadline <= now - timeout
                 || (timerBarrier.isTransportStalled(now, timeout)
@@ -468,6 +477,9 @@ public final class Replica implements SnapshotOwner {
         publisher.runsOnWitness(core.runsOnWitness());
         publishLeadership();
         quiescence.update(); // the core may have halted during the drain
+        if (core.slowdown() > 1) {
+            updateSlowdown(now); // timers return to normal as soon as the peers do
+        }
         arm(now);
         writes.endOfTurn();
         view.noLeaderCause(NoLeaderCause.of(core, view, host.replicas().connections()));

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
+import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.CompressedChunk;
 import dev.lockstep.raft.message.CountCopies;
@@ -10,17 +11,21 @@ import dev.lockstep.raft.message.EntryCopy;
 import dev.lockstep.raft.message.FetchSnapshot;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.FoundingState;
+import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.LogTimeReply;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.message.RequestChange;
 import dev.lockstep.raft.message.RequestLogTime;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.PeerProgress;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotTransfer;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.snapshot.Uploads;
@@ -42,6 +47,9 @@ final class ReplicaMessages {
     /** Allocated on use, to keep idle groups small. */
     private @Nullable Uploads uploads;
 
+    /** The latest heartbeat that waits for the group's turn. */
+    private @Nullable Heartbeat newestHeartbeat;
+
     ReplicaMessages(Replica replica) {
         this.replica = replica;
     }
@@ -50,6 +58,9 @@ final class ReplicaMessages {
 
     /** Queues a message for the group's turn. */
     void arrived(ReplicaId from, Message message) {
+        if (message instanceof Heartbeat heartbeat && replica.host.replicas().areMany()) {
+            newestHeartbeat = heartbeat;
+        }
         replica.turn.add(
                 new GroupTurn.Task(replica.turn) {
                     @Override
@@ -60,7 +71,24 @@ final class ReplicaMessages {
                 true);
     }
 
+    /**
+     * Returns whether a later heartbeat of the same leader is queued. Skipping the earlier ones
+     * keeps a loop that lags from having more to do in each batch than in the one before.
+     */
+    @SuppressWarnings("ReferenceEquality") // successive heartbeats are often equal
+    private boolean isSuperseded(Heartbeat heartbeat) {
+        Heartbeat newest = newestHeartbeat;
+        if (newest == null || newest == heartbeat) {
+            newestHeartbeat = null;
+            return false;
+        }
+        return newest.term() == heartbeat.term() && newest.round() >= heartbeat.round();
+    }
+
     private void receive(ReplicaId from, Message message) {
+        if (message instanceof Heartbeat heartbeat && isSuperseded(heartbeat)) {
+            return;
+        }
         replica.quiescence().applyPendingSuspicion();
         if (message instanceof ForwardProposal forward) {
             replica.handle.lifecycle().proposalForwarded();
@@ -79,6 +107,8 @@ final class ReplicaMessages {
                 replica.logTime.onRequest(from, request);
             }
         } else if (message instanceof LogTimeReply reply) {
+            long now = replica.host.clock().nanoTime();
+            delays().responded(from.node(), reply.sentNanos(), now, timeoutNanos());
             replica.logTime.onReply(from, reply);
         } else if (message instanceof CountCopies count) {
             ReplyCompletion answer = replica.replies.to(from, count.id());
@@ -143,6 +173,37 @@ final class ReplicaMessages {
     }
 
     // ---- sending ----
+
+    /** Probes the peers that are due. The response to a request for log time echoes its clock. */
+    void probePeers(long now) {
+        if (!replica.host.replicas().areMany() || replica.isStopped()) {
+            return;
+        }
+        Configuration configuration = replica.view.configuration();
+        if (configuration == null) {
+            replica.core.foundingState().initialNodes().forEach(node -> probe(node, now));
+        } else {
+            List<ReplicaId> voters = configuration.membership().voters();
+            for (int i = 0; i < voters.size(); i++) {
+                probe(voters.get(i).node(), now);
+            }
+        }
+    }
+
+    private void probe(NodeId node, long now) {
+        if (!node.equals(replica.core.self().node())
+                && delays().startProbe(node, now, timeoutNanos())) {
+            sendSoon(Outbox.anyOn(node), new RequestLogTime(now));
+        }
+    }
+
+    private PeerDelays delays() {
+        return replica.host.replicas().delays();
+    }
+
+    private long timeoutNanos() {
+        return replica.options.electionTimeout().toNanos();
+    }
 
     /** Sends messages that waited for a sync, unless the replica has stopped. */
     void sendDurable(List<Effect.Send> released) {

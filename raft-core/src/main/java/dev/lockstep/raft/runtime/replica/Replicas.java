@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.GroupView;
+import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,9 @@ import org.slf4j.Logger;
 public final class Replicas {
     private static final Logger LOG = Loggers.of(Replicas.class);
 
+    /** The heartbeats and elections of fewer groups cannot keep a loop overloaded. */
+    private static final int MANY = 32;
+
     private final CoreLoop host;
     private final Map<Long, Replica> byKey = new HashMap<>();
     private LogRoom room = LogRoom.ENOUGH;
@@ -32,6 +36,7 @@ public final class Replicas {
     /** Read by any thread. */
     private final Map<NodeId, Boolean> connections = new ConcurrentSkipListMap<>();
 
+    private final PeerDelays delays = new PeerDelays(connections);
     private final Map<NodeId, Long> connectedNanos = new HashMap<>();
 
     /** Incremented on every connection event. */
@@ -44,6 +49,15 @@ public final class Replicas {
     /** Returns the replica with the group key, or null if it is not open on this loop. */
     public @Nullable Replica get(long group) {
         return byKey.get(group);
+    }
+
+    /** Returns whether this loop has enough groups to need protection from election storms. */
+    boolean areMany() {
+        return byKey.size() >= MANY;
+    }
+
+    PeerDelays delays() {
+        return delays;
     }
 
     void add(Replica replica) {
@@ -104,6 +118,7 @@ public final class Replicas {
     /** Reports a connection event. Most quiescent replicas learn of it only when they wake. */
     public void connection(NodeId peer, boolean connected) {
         connections.put(peer, connected);
+        delays.forget(peer);
         if (connected) {
             connectedNanos.put(peer, host.clock().nanoTime());
         }

@@ -1,0 +1,163 @@
+package dev.lockstep.raft.runtime.monitor;
+
+import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.NodeId;
+import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.quorum.Quorum;
+import dev.lockstep.raft.runtime.logging.Loggers;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Measures how long each peer takes to respond to one core loop, including the queues at both ends,
+ * and derives the factor by which a replica stretches its timeouts. With fixed timeouts, overloaded
+ * hosts abandon elections and leaders whose responses are still queued, which adds more load.
+ *
+ * <p>Only a response that arrives late counts. Silence does not, so a dead or partitioned peer is
+ * detected as fast as before. Confined to the core loop.
+ */
+public final class PeerDelays {
+    private static final Logger LOG = Loggers.of(PeerDelays.class);
+
+    private static final int PROBES_PER_TIMEOUT = 4;
+    private static final int MAX_SLOWDOWN = 60;
+
+    /** A stretched election timeout lasts about this many round trips. */
+    private static final int ROUND_TRIPS = 3;
+
+    private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
+
+    private static final class Peer {
+        final long sinceNanos;
+        long nextProbeNanos;
+        long nextWarningNanos;
+        long delayNanos;
+        long sampledNanos;
+        int slowdown = 1;
+
+        /** When the slowdown ends, unless another response renews it. */
+        long expiresNanos;
+
+        Peer(long nowNanos) {
+            sinceNanos = nowNanos;
+            nextProbeNanos = nowNanos;
+            nextWarningNanos = nowNanos;
+        }
+    }
+
+    private final Map<NodeId, Boolean> connections;
+    private final Map<NodeId, Peer> peers = new HashMap<>();
+
+    /** When the last slowdown of any peer ends. */
+    private long expiresNanos = Long.MIN_VALUE;
+
+    /**
+     * Creates an instance without measurements.
+     *
+     * @param connections a live view of whether each peer is connected
+     */
+    public PeerDelays(Map<NodeId, Boolean> connections) {
+        this.connections = connections;
+    }
+
+    /** Returns whether the caller must now send a probe to the peer. */
+    public boolean startProbe(NodeId node, long nowNanos, long timeoutNanos) {
+        Peer peer = peers.get(node);
+        if (peer == null && isConnected(node)) {
+            peer = new Peer(nowNanos);
+            peers.put(node, peer);
+        }
+        if (peer == null || nowNanos < peer.nextProbeNanos) {
+            return false;
+        }
+        peer.nextProbeNanos = nowNanos + timeoutNanos / PROBES_PER_TIMEOUT;
+        return true;
+    }
+
+    /** Records the response to a request that was sent at the given time. */
+    public void responded(NodeId node, long sentNanos, long nowNanos, long timeoutNanos) {
+        Peer peer = peers.get(node);
+        if (peer == null || sentNanos < peer.sinceNanos || sentNanos > nowNanos) {
+            return;
+        }
+        // Late responses come in bursts, so they lower the estimate by time and not by number.
+        long sample = nowNanos - sentNanos;
+        boolean prompt = sample < timeoutNanos / PROBES_PER_TIMEOUT;
+        peer.delayNanos = Math.max(sample, prompt ? peer.delayNanos / 2 : decayed(peer, nowNanos));
+        peer.sampledNanos = nowNanos;
+        if (peer.delayNanos < timeoutNanos / 2) {
+            peer.slowdown = 1;
+            return;
+        }
+        peer.slowdown =
+                (int) Math.min(MAX_SLOWDOWN, ROUND_TRIPS * peer.delayNanos / timeoutNanos + 1);
+        peer.expiresNanos = nowNanos + 2L * peer.slowdown * timeoutNanos;
+        expiresNanos = Math.max(expiresNanos, peer.expiresNanos);
+        if (sample >= timeoutNanos && nowNanos >= peer.nextWarningNanos) {
+            peer.nextWarningNanos = nowNanos + WARNING_INTERVAL_NANOS;
+            LOG.warn(
+                    "A response from {} took {} ms, and the election timeout is {} ms. That host or"
+                            + " this one is short of CPU or was paused, or the network is"
+                            + " congested. Data is safe, but timeouts are stretched {} times until"
+                            + " responses are prompt, so failover is slower. Check CPU limits and"
+                            + " garbage collection, or let idle groups quiesce with sleepAfter",
+                    node,
+                    sample / 1_000_000,
+                    timeoutNanos / 1_000_000,
+                    peer.slowdown);
+        }
+    }
+
+    /** Lets the estimate fall by a quarter of the time since the last response. */
+    private static long decayed(Peer peer, long nowNanos) {
+        return peer.delayNanos - (nowNanos - peer.sampledNanos) / 4;
+    }
+
+    /** Discards a peer's measurements, because its connection has ended or is new. */
+    public void forget(NodeId node) {
+        peers.remove(node);
+    }
+
+    /**
+     * Returns the slowdown of the peers that a replica waits for: its leader, all initial voters
+     * during bootstrap, or else the fastest connected quorum.
+     */
+    public int slowdown(RaftCore core, @Nullable Configuration configuration, long nowNanos) {
+        if (nowNanos >= expiresNanos) {
+            return 1;
+        }
+        ReplicaId leader = core.leader();
+        if (leader != null && core.role() == Role.FOLLOWER) {
+            return slowdown(leader.node(), nowNanos);
+        }
+        if (configuration == null || core.role() == Role.FOUNDING) {
+            int slowest = 1;
+            for (NodeId node : core.foundingState().initialNodes()) {
+                slowest = Math.max(slowest, slowdown(node, nowNanos));
+            }
+            return slowest;
+        }
+        // Negated, because a quorum reaches the greatest value and the least is wanted.
+        long quorum =
+                -Quorum.reached(
+                        configuration.membership(),
+                        voter ->
+                                voter.equals(core.self()) || isConnected(voter.node())
+                                        ? -slowdown(voter.node(), nowNanos)
+                                        : -Long.MAX_VALUE);
+        return quorum == Long.MAX_VALUE ? 1 : (int) quorum;
+    }
+
+    private int slowdown(NodeId node, long nowNanos) {
+        Peer peer = peers.get(node);
+        return peer == null || nowNanos >= peer.expiresNanos ? 1 : peer.slowdown;
+    }
+
+    private boolean isConnected(NodeId node) {
+        return connections.getOrDefault(node, false);
+    }
+}
