@@ -176,7 +176,7 @@ final class ReplicaMessages {
 
     /** Probes the peers that are due. The response to a request for log time echoes its clock. */
     void probePeers(long now) {
-        if (!replica.host.replicas().areMany() || replica.isStopped()) {
+        if (!replica.host.replicas().areMany() || replica.isStopped() || replica.core.isAsleep()) {
             return;
         }
         Configuration configuration = replica.view.configuration();
