@@ -56,6 +56,7 @@ public final class HostConfig {
         autopilot = readAutopilot(settings);
         settings.apply(Keys.HOST, RaftHost.builder()); // reports invalid values at load time
         ClientConfig.server(settings);
+        BackupConfig.schedule(settings, directory);
         addAdmin(RaftHost.builder());
     }
 
@@ -100,6 +101,7 @@ public final class HostConfig {
         groups.forEach(builder::groupOptions);
         builder.groupOptions(group -> groups.get(KeyName.foldGroup(group)));
         addAdmin(builder);
+        BackupConfig.schedule(settings, directory).ifPresent(builder::extension);
         if (autopilot != null) {
             builder.autopilot(autopilot);
         }

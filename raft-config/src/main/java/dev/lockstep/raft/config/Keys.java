@@ -8,6 +8,7 @@ import static dev.lockstep.raft.config.Values.integer;
 import static dev.lockstep.raft.config.Values.list;
 import static dev.lockstep.raft.config.Values.longBytes;
 
+import dev.lockstep.raft.backup.ScheduledBackups;
 import dev.lockstep.raft.client.ClientServer;
 import dev.lockstep.raft.client.RaftClient;
 import dev.lockstep.raft.model.RaftOptions;
@@ -81,6 +82,13 @@ final class Keys {
                     key("autopilot.min-voters", (b, v) -> b.withMinVoters(integer(v))),
                     key("autopilot.standbys", (b, v) -> b.withStandbys(list(v))),
                     key("autopilot.never-promote", (b, v) -> b.withNeverPromote(list(v))));
+
+    static final List<Key<ScheduledBackups.Builder>> BACKUP =
+            List.of(
+                    key("backup.interval", (b, v) -> b.interval(duration(v))),
+                    key("backup.keep", (b, v) -> b.keep(integer(v))),
+                    key("backup.compress", (b, v) -> b.compress(Values.bool(v))),
+                    key("backup.except", (b, v) -> b.except(list(v))));
 
     static final List<Key<FileStorage>> STORAGE =
             List.of(
@@ -175,6 +183,7 @@ final class Keys {
                     "transport.min-backoff",
                     "transport.max-backoff",
                     "transport.plaintext",
+                    "backup.directory",
                     "admin.listen",
                     "admin.advertise",
                     "admin.allowed-hosts",
@@ -195,6 +204,7 @@ final class Keys {
                             names(RAFT),
                             names(HOST),
                             names(AUTOPILOT),
+                            names(BACKUP),
                             names(STORAGE),
                             names(TRANSPORT),
                             names(TLS),

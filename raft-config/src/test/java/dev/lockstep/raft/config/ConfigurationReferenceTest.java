@@ -44,7 +44,7 @@ class ConfigurationReferenceTest {
         assertThat(literals.keySet()).containsAll(Keys.PER_GROUP);
         ConfigLoader loader =
                 minimal().map(Map.of("tls.certificate", "a", "tls.key", "b", "tls.trusted", "c"));
-        loader.map(Map.of("client-server.listen", "127.0.0.1:0"));
+        loader.map(Map.of("client-server.listen", "127.0.0.1:0", "backup.directory", "sets"));
         HostConfig implicit = loader.load();
         HostConfig explicit = loader.map(literals).load();
 
