@@ -91,7 +91,7 @@ public final class Main {
         int at = words.indexOf("help");
         if (words.isEmpty()
                 || at == 0
-                || at == 1 && words.get(0).matches("members|locks|leases|map|storage")) {
+                || at == 1 && words.get(0).matches("members|options|locks|leases|map|storage")) {
             words.remove("help");
             words.add("--help");
         }
@@ -107,6 +107,7 @@ public final class Main {
                         .addSubcommand(new StatusCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
+                        .addSubcommand(new OptionsCommand(connection, output))
                         .addSubcommand(new LocksCommand(connection, output))
                         .addSubcommand(new LeasesCommand(connection, output))
                         .addSubcommand(new MapCommand(connection, output))

@@ -47,10 +47,22 @@ final class StatusCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        ClusterInfo status = poll(connection.open());
+        Cluster cluster = connection.open();
+        ClusterInfo status = poll(cluster);
         List<String> problems = problems(status);
         output.json(status);
         print(status);
+        if (!output.json && stopping == null) {
+            OptionSurvey options = OptionSurvey.of(cluster, status);
+            options.notes().forEach(output::text);
+            options.unknown()
+                    .forEach(
+                            (node, why) -> {
+                                if (why.equals(OptionSurvey.OLDER)) {
+                                    output.text(node + ": " + why);
+                                }
+                            });
+        }
         if (!problems.isEmpty()) {
             output.warn(
                     (stopping == null ? "not healthy: " : stopping + " is not safe to stop: ")

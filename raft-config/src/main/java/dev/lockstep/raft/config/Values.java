@@ -1,34 +1,46 @@
 package dev.lockstep.raft.config;
 
-import java.math.BigDecimal;
+import dev.lockstep.raft.runtime.options.OptionText;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.format.DateTimeParseException;
 import java.util.Arrays;
-import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses values. Messages do not repeat the input, which could be a misplaced secret. */
 final class Values {
-    private static final Pattern QUANTITY = Pattern.compile("([+-]?\\d+(?:\\.\\d+)?)\\h*([a-z]*)");
-    private static final Pattern OUTER_SPACE = Pattern.compile("^[\\h\\v]+|[\\h\\v]+$");
     private static final Pattern ADDRESS = Pattern.compile("(\\[[^\\]]+]|[\\w.-]+):(\\d{1,5})");
     private static final Pattern SHELL_SYNTAX = Pattern.compile("^[\"'~]|\\s#|\\$\\{");
 
     private Values() {}
 
-    static String strip(String text) {
-        return OUTER_SPACE.matcher(text).replaceAll("");
+    static String strip(String value) {
+        return OptionText.strip(value);
     }
 
     static String text(Object value) {
-        String text = strip(value.toString());
-        if (text.isEmpty()) {
-            throw new IllegalArgumentException("the value is empty; give one or remove the key");
-        }
-        return text;
+        return OptionText.text(value);
+    }
+
+    static boolean bool(Object value) {
+        return OptionText.bool(value);
+    }
+
+    static int integer(Object value) {
+        return OptionText.integer(value);
+    }
+
+    static Duration duration(Object value) {
+        return OptionText.duration(value);
+    }
+
+    static int intBytes(Object value) {
+        return OptionText.intBytes(value);
+    }
+
+    static long longBytes(Object value) {
+        return OptionText.longBytes(value);
     }
 
     static String[] list(Object value) {
@@ -36,98 +48,6 @@ final class Values {
                 .map(Values::strip)
                 .filter(item -> !item.isEmpty())
                 .toArray(String[]::new);
-    }
-
-    static boolean bool(Object value) {
-        return switch (text(value).toLowerCase(Locale.ROOT)) {
-            case "true", "yes", "on", "1" -> true;
-            case "false", "no", "off", "0" -> false;
-            default -> throw new IllegalArgumentException("expected true or false");
-        };
-    }
-
-    static int integer(Object value) {
-        String text = text(value);
-        if (!text.matches("[+-]?\\d+")) {
-            throw new IllegalArgumentException("expected an integer without unit or separators");
-        }
-        return (int) exact(new BigDecimal(text), Integer.MAX_VALUE, "");
-    }
-
-    static Duration duration(Object value) {
-        String expected = "expected a duration such as 500ms, 2s, 10m or PT2S";
-        Matcher quantity = QUANTITY.matcher(text(value).toLowerCase(Locale.ROOT));
-        if (!quantity.matches()) {
-            try {
-                return Duration.ofNanos(Duration.parse(text(value)).toNanos());
-            } catch (DateTimeParseException e) {
-                throw new IllegalArgumentException(expected, e);
-            }
-        }
-        BigDecimal number = new BigDecimal(quantity.group(1));
-        if (quantity.group(2).isEmpty() && number.signum() != 0) {
-            throw new IllegalArgumentException("a number without a unit is ambiguous; " + expected);
-        }
-        Duration unit =
-                switch (quantity.group(2)) {
-                    case "", "ns" -> Duration.ofNanos(1);
-                    case "us" -> Duration.ofNanos(1000);
-                    case "ms", "millis", "millisecond", "milliseconds" -> Duration.ofMillis(1);
-                    case "s", "sec", "second", "seconds" -> Duration.ofSeconds(1);
-                    case "m", "min", "minute", "minutes" -> Duration.ofMinutes(1);
-                    case "h", "hour", "hours" -> Duration.ofHours(1);
-                    case "d", "day", "days" -> Duration.ofDays(1);
-                    default -> throw new IllegalArgumentException(expected);
-                };
-        return Duration.ofNanos(scale(number, unit.toNanos(), Long.MAX_VALUE, " nanoseconds"));
-    }
-
-    static int intBytes(Object value) {
-        return (int) bytes(value, Integer.MAX_VALUE);
-    }
-
-    static long longBytes(Object value) {
-        return bytes(value, Long.MAX_VALUE);
-    }
-
-    private static long bytes(Object value, long max) {
-        String expected = "expected a number of bytes, or a size such as 512KiB, 64MiB or 1GiB";
-        Matcher quantity = QUANTITY.matcher(text(value).toLowerCase(Locale.ROOT));
-        if (!quantity.matches()) {
-            throw new IllegalArgumentException(expected);
-        }
-        int shift =
-                switch (quantity.group(2)) {
-                    case "", "b" -> 0;
-                    case "ki", "kib" -> 10;
-                    case "mi", "mib" -> 20;
-                    case "gi", "gib" -> 30;
-                    case "ti", "tib" -> 40;
-                    case "k", "kb", "m", "mb", "g", "gb", "t", "tb" ->
-                            throw new IllegalArgumentException(
-                                    "the unit is ambiguous (powers of 1000 or 1024); " + expected);
-                    default -> throw new IllegalArgumentException(expected);
-                };
-        return scale(new BigDecimal(quantity.group(1)), 1L << shift, max, " bytes");
-    }
-
-    private static long scale(BigDecimal number, long factor, long max, String unit) {
-        if (number.toPlainString().matches("[1-9]\\d{0,2}\\.\\d{3}")) {
-            throw new IllegalArgumentException(
-                    "the dot is ambiguous (decimal point or thousands separator); use an integer");
-        }
-        return exact(number.multiply(BigDecimal.valueOf(factor)), max, unit);
-    }
-
-    private static long exact(BigDecimal number, long max, String unit) {
-        if (number.abs().compareTo(BigDecimal.valueOf(max)) > 0) {
-            throw new IllegalArgumentException(
-                    "the value is too large; the limit is " + max + unit);
-        }
-        if (number.stripTrailingZeros().scale() > 0) {
-            throw new IllegalArgumentException("the value is not a whole number of" + unit);
-        }
-        return number.longValueExact();
     }
 
     /** Never normalizes: only the file system knows where {@code link/..} leads. */

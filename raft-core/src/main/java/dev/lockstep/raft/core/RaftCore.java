@@ -178,6 +178,8 @@ public final class RaftCore {
             roles.current().onProcessPause();
         } else if (event instanceof Event.Draining draining) {
             onDraining(draining.on());
+        } else if (event instanceof Event.OptionsChanged changed) {
+            onOptionsChanged(changed.options());
         } else if (event instanceof Event.Resign) {
             roles.current().onResign();
         } else if (event instanceof Event.Disconnected disconnected) {
@@ -211,6 +213,21 @@ public final class RaftCore {
             state.histories.review();
         }
         assert roles.fault() != null || invariants.hold();
+    }
+
+    private void onOptionsChanged(RaftOptions next) {
+        RaftOptions before = state.env.options();
+        if (!next.sleepAfter().equals(before.sleepAfter())
+                || next.electionPriority() != before.electionPriority()) {
+            // Before the change: a leader without sleepAfter would not know that it must wake.
+            roles.current().onActivity(null, false);
+        }
+        state.env.changeOptions(next);
+        if (!next.electionTimeout().equals(before.electionTimeout())
+                || !next.heartbeatInterval().equals(before.heartbeatInterval())) {
+            roles.current().onTimeoutsChanged();
+        }
+        storage.evict();
     }
 
     private void onDraining(boolean on) {

@@ -35,6 +35,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -359,6 +360,47 @@ public final class RaftHost implements AutoCloseable {
      */
     public void resume() {
         CompletableFuture<LeaderBalance> unused = call(() -> runtime.drain().set(false));
+    }
+
+    /** Returns the space on the volumes of the storage; empty if it does not tell. May block. */
+    public List<LogStore.Volume> volumes() throws IOException {
+        return runtime.volumes();
+    }
+
+    /** Returns the options in effect. Visits every group. */
+    public EffectiveOptions options() {
+        return new EffectiveOptions(runtime.options().current());
+    }
+
+    /**
+     * Changes options of this host until it restarts, either all of them or none. They also apply
+     * to groups that open later. Each replica takes them in its next turn, and requests in flight
+     * keep their deadlines. Make the same change on the other hosts, and in the configuration to
+     * keep it.
+     *
+     * <pre>{@code
+     * host.changeOptions(Map.of("election-timeout", "2s", "groups.orders.snapshot-bytes", "1GiB"), List.of());
+     * }</pre>
+     *
+     * @param set new values by {@linkplain EffectiveOptions#changeable configuration key}, or by
+     *     {@code groups.NAME.KEY} for one group
+     * @param reset the keys that return to their configured values
+     * @return the options now in effect
+     * @throws IllegalArgumentException if a key cannot change, a value is invalid, or the change is
+     *     unsafe; nothing was changed
+     */
+    public EffectiveOptions changeOptions(Map<String, String> set, Collection<String> reset) {
+        return runtime.failStop()
+                .call(() -> new EffectiveOptions(runtime.options().change(set, reset, false)));
+    }
+
+    /**
+     * Returns the options that {@link #changeOptions} would give, and changes nothing.
+     *
+     * @throws IllegalArgumentException if the change would be refused
+     */
+    public EffectiveOptions previewOptions(Map<String, String> set, Collection<String> reset) {
+        return new EffectiveOptions(runtime.options().change(set, reset, true));
     }
 
     /** Returns whether a {@link #drain} is in effect. */

@@ -41,7 +41,7 @@ public final class AttributeExchange {
     private final ReplicaId self;
     private final SplittableRandom ids;
     private final Map<NodeId, Peer> peers = new ConcurrentSkipListMap<>();
-    private final LibraryAttributes library;
+    private volatile LibraryAttributes library;
     private volatile HostAttributes own;
     private long version;
 
@@ -81,6 +81,12 @@ public final class AttributeExchange {
         if (update(key, value)) {
             host.post(this::announce);
         }
+    }
+
+    /** Advertises the current memory budget, from which leaders derive quotas. */
+    void memoryChanged() {
+        library = LibraryAttributes.own(host.budget().limitBytes());
+        host.post(this::announce);
     }
 
     private synchronized boolean update(String key, String value) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class CoreLoops implements HostFailureDetector.Groups {
 
     private final LongFunction<@Nullable GroupHandle> open;
-    private final long timeoutNanos;
+
     private final List<CoreLoop> all = new ArrayList<>();
 
     /** Also runs host-level work. Uses the transport's loop if the transport lends one. */
@@ -54,7 +54,7 @@ final class CoreLoops implements HostFailureDetector.Groups {
             int count,
             long seed) {
         this.open = open;
-        this.timeoutNanos = options.electionTimeout().toNanos();
+        long timeoutNanos = options.electionTimeout().toNanos();
         HostLogMemory memory =
                 new HostLogMemory(budget, options.hostCacheBytes(), options.hostPendingBytes());
         this.first =
@@ -121,7 +121,8 @@ final class CoreLoops implements HostFailureDetector.Groups {
         GroupView.RoleView now = handle.view().roleView();
         return now.role() == Role.LEADER
                 && now.term() == term
-                && handle.coreLoop().respondsWithin(timeoutNanos); // a stalled loop cannot lead
+                // A stalled loop cannot lead.
+                && handle.coreLoop().respondsWithin(first.failureDetector().electionTimeoutNanos());
     }
 
     @Override

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,6 +59,7 @@ final class GroupOpener {
     private final Clock clock;
     private final SessionMemory sessionMemory;
     private final RaftListener listener;
+    private final Consumer<GroupHandle> applyOptionChanges;
     private final Queue<Request> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
@@ -102,7 +104,9 @@ final class GroupOpener {
             EventLoop receiveLoop,
             Clock clock,
             SessionMemory sessionMemory,
-            RaftListener listener) {
+            RaftListener listener,
+            Consumer<GroupHandle> applyOptionChanges) {
+        this.applyOptionChanges = applyOptionChanges;
         this.store = store;
         this.writer = writer;
         this.logLoop = logLoop;
@@ -115,6 +119,14 @@ final class GroupOpener {
 
     /** Queues a request. Thread-safe. */
     void add(Request request) {
+        try {
+            applyOptionChanges.accept(request.handle());
+        } catch (
+                IllegalArgumentException
+                        e) { // a conflicting change came while the group was opening
+            notOpened(request.handle(), OpeningFaults.of(e), e);
+            return;
+        }
         waiting.add(request);
         schedule();
     }

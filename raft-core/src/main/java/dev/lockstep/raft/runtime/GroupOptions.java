@@ -4,6 +4,9 @@ import dev.lockstep.raft.core.autopilot.AutopilotRules;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.runtime.options.ChangeRules;
+import dev.lockstep.raft.runtime.options.Overrides;
+import dev.lockstep.raft.runtime.replica.GroupHandle;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
@@ -20,6 +23,10 @@ public final class GroupOptions {
     private final long maxMessageBytes;
     private final @Nullable AutopilotRules autopilot;
     private final boolean sharedMembership;
+
+    // Both are written under this object's lock.
+    private volatile Overrides overrides = Overrides.NONE;
+    private volatile RaftOptions effectiveHost;
 
     /**
      * Checks the options of the host and of the named groups.
@@ -39,11 +46,12 @@ public final class GroupOptions {
         this.sharedMembership = sharedMembership;
         this.autopilot = autopilot;
         this.host = host;
+        this.effectiveHost = host;
         this.named = Map.copyOf(named);
         this.lookup = lookup;
         this.maxMessageBytes = maxMessageBytes;
         checkMessageSize("", host);
-        named.forEach(this::check);
+        named.forEach((group, options) -> check(group, options, host));
     }
 
     @Nullable AutopilotRules autopilot() {
@@ -72,22 +80,84 @@ public final class GroupOptions {
         return voters;
     }
 
+    /** Returns the host's options in effect. */
     RaftOptions host() {
-        return host;
+        return effectiveHost;
+    }
+
+    /** Returns the host's options under the given overrides. */
+    RaftOptions host(Overrides with) {
+        RaftOptions options = with.apply(null, host, host);
+        ChangeRules.checkLeases(host, options);
+        return options;
+    }
+
+    Map<GroupId, RaftOptions> named() {
+        return named;
+    }
+
+    Overrides overrides() {
+        return overrides;
+    }
+
+    void override(Overrides next, RaftOptions nextHost) {
+        overrides = next;
+        effectiveHost = nextHost;
+    }
+
+    /**
+     * Returns the configured options of a group that is about to open, if the changes suit them.
+     */
+    RaftOptions of(GroupId group) {
+        RaftOptions configured = configured(group);
+        RaftOptions unused = effective(group, configured);
+        return configured;
+    }
+
+    /** Gives a group that is opening the changes made so far. */
+    synchronized void applyChanges(GroupHandle handle) {
+        RaftOptions options = effective(handle.group(), handle.configuredOptions());
+        if (!options.equals(handle.options())) {
+            handle.changeOptions(options);
+        }
+    }
+
+    /** Returns the options in effect for a group with the given configured options. */
+    RaftOptions effective(GroupId group, RaftOptions configured) {
+        return effective(group, configured, overrides, effectiveHost);
+    }
+
+    /** Returns a group's options under the given overrides, which give the host {@code newHost}. */
+    RaftOptions effective(
+            GroupId group, RaftOptions configured, Overrides with, RaftOptions newHost) {
+        if (configured.equals(host) && !with.mayName(group)) {
+            return newHost;
+        }
+        RaftOptions options;
+        try {
+            options = with.apply(group, configured, host);
+            ChangeRules.checkLeases(configured, options);
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    "group " + group + ", with the options changed at run time: " + e.getMessage(),
+                    e);
+        }
+        check(group, options, newHost);
+        return options;
     }
 
     /** Runs application code, so the caller must hold no lock. */
-    RaftOptions of(GroupId group) {
+    RaftOptions configured(GroupId group) {
         RaftOptions options =
                 named.containsKey(group) ? named.get(group) : lookup.apply(group.name());
         if (options == null) {
             return host;
         }
-        check(group, options);
+        check(group, options, host);
         return options;
     }
 
-    private void check(GroupId group, RaftOptions options) {
+    private void check(GroupId group, RaftOptions options, RaftOptions host) {
         String context = "group " + group + ": ";
         checkShared(context + "hostCacheBytes", options.hostCacheBytes(), host.hostCacheBytes());
         checkShared(

@@ -72,7 +72,7 @@ public final class HostRuntime {
     private final Workers workers;
     private final Clock clock;
     private final RaftMetrics metrics;
-    private final RaftOptions options;
+    private final OptionChanger optionChanger;
     private final MemoryBudget memory;
     private final Callbacks callbacks;
     private final CoreLoops hostLoops;
@@ -160,7 +160,7 @@ public final class HostRuntime {
             spans = recorder::syncBegins;
         }
         RaftListener listener = new GuardedListener(List.copyOf(listeners), new Object());
-        options = parts.options().host();
+        RaftOptions options = parts.options().host();
         // Request IDs must differ between hosts and between restarts, even with the same seed.
         HostIdentity self = store.identity();
         SplittableRandom random =
@@ -212,7 +212,7 @@ public final class HostRuntime {
                         metrics,
                         spans);
         attributes = new AttributeExchange(hostLoops.first(), self, parts.attributes());
-        SessionMemory sessions = new SessionMemory(memory.limitBytes(), attributes::capabilities);
+        SessionMemory sessions = new SessionMemory(memory::limitBytes, attributes::capabilities);
         groups =
                 new HostGroups(
                         open,
@@ -234,7 +234,16 @@ public final class HostRuntime {
                                 receiveLoop,
                                 clock,
                                 sessions,
-                                listener));
+                                listener,
+                                parts.options()::applyChanges));
+        optionChanger =
+                new OptionChanger(
+                        parts.options(),
+                        open.values(),
+                        memory,
+                        store.snapshots(),
+                        hostLoops.first().failureDetector(),
+                        attributes);
         drain = new HostDrain(self.node(), hostLoops, open.values(), callbacks);
         transport.start(
                 store.identity(),
@@ -330,6 +339,14 @@ public final class HostRuntime {
         return transport;
     }
 
+    public OptionChanger options() {
+        return optionChanger;
+    }
+
+    public List<LogStore.Volume> volumes() throws IOException {
+        return store.volumes();
+    }
+
     public HostDrain drain() {
         return drain;
     }
@@ -355,7 +372,7 @@ public final class HostRuntime {
                                 "this host is closed and no longer leads any group"))
                 : new LeaderBalancer(
                                 identity().node(), hostLoops.first(), inspector.groups(), callbacks)
-                        .start(options.electionTimeout().toNanos() / 2);
+                        .start(hostLoops.first().failureDetector().electionTimeoutNanos() / 2);
     }
 
     /**

@@ -37,7 +37,7 @@ public final class MemoryBudget {
     private static final int STRIDE = 16;
 
     private final AtomicLongArray used = new AtomicLongArray(USES.length * STRIDE);
-    private final long limitBytes;
+    private volatile long limitBytes;
 
     /** The waiting charges of each use, oldest first. Guarded by itself. */
     private final List<ArrayDeque<Waiter>> waiters = new ArrayList<>();
@@ -52,14 +52,30 @@ public final class MemoryBudget {
      * @throws IllegalArgumentException if the limit is below {@link #MIN_LIMIT_BYTES}
      */
     public MemoryBudget(long limitBytes) {
+        this.limitBytes = checked(limitBytes);
+        for (int i = 0; i < USES.length; i++) {
+            waiters.add(new ArrayDeque<>());
+        }
+    }
+
+    private static long checked(long limitBytes) {
         if (limitBytes < MIN_LIMIT_BYTES) {
             throw new IllegalArgumentException(
                     "the memory budget must be at least 1 MiB, but is " + limitBytes + " bytes");
         }
-        this.limitBytes = limitBytes;
-        for (int i = 0; i < USES.length; i++) {
-            waiters.add(new ArrayDeque<>());
-        }
+        return limitBytes;
+    }
+
+    /**
+     * Changes the limit. Existing charges stay valid under a smaller one, and new charges do not
+     * fit until enough is released. For a host's budget, use {@code RaftHost.changeOptions}, which
+     * also adjusts the quotas.
+     *
+     * @throws IllegalArgumentException if the limit is below {@link #MIN_LIMIT_BYTES}
+     */
+    public void resize(long limitBytes) {
+        this.limitBytes = checked(limitBytes);
+        grantWaiting();
     }
 
     /**

@@ -8,6 +8,7 @@ import dev.lockstep.raft.model.SnapshotMeta;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,4 +97,18 @@ public interface SnapshotStore {
             return true;
         }
     }
+
+    /**
+     * Returns the rate limit for writing snapshots, which is 0 for none. The default is empty, for
+     * a store that cannot limit the rate. Thread-safe.
+     */
+    default OptionalLong bytesPerSecond() {
+        return OptionalLong.empty();
+    }
+
+    /**
+     * Changes the rate limit, also for snapshots in progress. Called from any thread, and only if
+     * {@link #bytesPerSecond()} is present. Must not block or fail.
+     */
+    default void bytesPerSecond(long limit) {}
 }

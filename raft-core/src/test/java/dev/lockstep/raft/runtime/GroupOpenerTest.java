@@ -87,8 +87,9 @@ class GroupOpenerTest {
                     loop,
                     loop,
                     clock,
-                    new SessionMemory(1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
-                    new RaftListener() {});
+                    new SessionMemory(() -> 1 << 20, members -> new MemberCapabilities(0, 1 << 20)),
+                    new RaftListener() {},
+                    handle -> {});
 
     /** Listeners cannot make an effect fail, so the clock throws while a role change runs. */
     private long now() {

@@ -11,6 +11,8 @@ import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.LeadershipResult;
 import dev.lockstep.raft.admin.api.MembersRequest;
+import dev.lockstep.raft.admin.api.OptionsInfo;
+import dev.lockstep.raft.admin.api.OptionsRequest;
 import dev.lockstep.raft.admin.api.RevokeRequest;
 import dev.lockstep.raft.admin.api.SnapshotRequest;
 import dev.lockstep.raft.admin.api.TransferRequest;
@@ -22,6 +24,7 @@ import dev.lockstep.raft.admin.cluster.SharedCall;
 import dev.lockstep.raft.admin.local.ActivityRecorder;
 import dev.lockstep.raft.admin.local.BackupReporter;
 import dev.lockstep.raft.admin.local.NodeReporter;
+import dev.lockstep.raft.admin.local.OptionsReport;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.Backup;
@@ -52,6 +55,7 @@ public final class AdminApi implements AutoCloseable {
                     GroupQueries.PAGE_PATH,
                     GroupQueries.DETAIL_PATH,
                     NodeReport.PATH,
+                    OptionsInfo.PATH,
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
@@ -66,6 +70,7 @@ public final class AdminApi implements AutoCloseable {
                     "/v1/resume",
                     "/v1/balance",
                     "/v1/snapshot",
+                    OptionsRequest.PATH,
                     "/v1/backup",
                     "/v1/leases/revoke",
                     "/v1/map/get",
@@ -131,6 +136,8 @@ public final class AdminApi implements AutoCloseable {
                         case NodeReport.PATH -> reports.get();
                         case "/v1/coordination" ->
                                 CompletableFuture.completedFuture(coordination.groups());
+                        case OptionsInfo.PATH ->
+                                CompletableFuture.completedFuture(OptionsReport.of(host));
                         case "/v1/locks" -> coordination.locks(query);
                         case "/v1/leases" -> coordination.leases(query);
                         case "/v1/maps" -> coordination.maps(query);
@@ -151,6 +158,8 @@ public final class AdminApi implements AutoCloseable {
                             case "/v1/snapshot" ->
                                     operations.snapshot(parse(json, SnapshotRequest.class));
                             case "/v1/backup" -> backup(parse(json, BackupRequest.class));
+                            case OptionsRequest.PATH ->
+                                    changeOptions(parse(json, OptionsRequest.class));
                             case "/v1/drain" -> moveLeaders(json, host::drain);
                             case "/v1/resume" -> moveLeaders(json, this::resume);
                             case "/v1/balance" -> moveLeaders(json, host::balanceLeaders);
@@ -164,6 +173,11 @@ public final class AdminApi implements AutoCloseable {
                             default ->
                                     throw new IllegalArgumentException("not a POST route: " + path);
                         });
+    }
+
+    private CompletableFuture<OptionsInfo> changeOptions(OptionsRequest request) {
+        return CompletableFuture.completedFuture(
+                ApiException.validated(() -> OptionsReport.after(host, request)));
     }
 
     private CompletableFuture<LeaderBalance> resume() {

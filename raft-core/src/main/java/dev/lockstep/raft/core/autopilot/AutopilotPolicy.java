@@ -27,8 +27,8 @@ public final class AutopilotPolicy {
 
     private final ReplicaId self;
     private final AutopilotRules rules;
-    private final long deadSamples;
-    private final long stableSamples;
+    private long deadSamples;
+    private long stableSamples;
     private final Map<NodeId, MemberHistory> histories = new TreeMap<>();
 
     /** Never readmitted, or two processes with one name would replace each other in turn. */
@@ -46,6 +46,13 @@ public final class AutopilotPolicy {
         this.rules = rules;
         deadSamples = samples(rules.deadAfter(), interval);
         stableSamples = samples(rules.stableAfter(), interval);
+    }
+
+    /** Changes the interval, and discards the samples so far, which cover other periods. */
+    public void changeInterval(Duration interval) {
+        deadSamples = samples(rules.deadAfter(), interval);
+        stableSamples = samples(rules.stableAfter(), interval);
+        leadershipLost();
     }
 
     private static long samples(Duration time, Duration interval) {

@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.model.MembershipChange;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.model.WrittenLog;
@@ -78,6 +79,9 @@ public sealed interface Event {
      */
     record SlowLink(NodeId peer, long inboundNanos, long roundTripNanos, long logBacklogNanos)
             implements Event {}
+
+    /** The options were changed at run time. Promises that were already made stay in force. */
+    record OptionsChanged(RaftOptions options) implements Event {}
 
     /** The host has started or ended a drain. */
     record Draining(boolean on) implements Event {}

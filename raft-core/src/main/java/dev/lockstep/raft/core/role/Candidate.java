@@ -123,6 +123,11 @@ public final class Candidate extends RoleState {
     }
 
     @Override
+    public void onTimeoutsChanged() {
+        timer.restart();
+    }
+
+    @Override
     public void onDeadline() {
         roles.become(new Candidate(state, roles, true, false, Math.max(0, fastRetries - 1)));
     }

@@ -98,6 +98,11 @@ public final class Follower extends RoleState {
     }
 
     @Override
+    public void onTimeoutsChanged() {
+        timer.restart();
+    }
+
+    @Override
     public void onEnter() {
         earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
         // A listed host may be serving another history. One election timeout bounds the wait.

@@ -168,6 +168,12 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     }
 
     @Override
+    public void onTimeoutsChanged() {
+        followers.resetSilence();
+        onBeat();
+    }
+
+    @Override
     public void onBeat() {
         nextHeartbeatNanos = state.env.now();
     }

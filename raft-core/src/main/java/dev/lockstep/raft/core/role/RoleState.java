@@ -165,6 +165,9 @@ public abstract sealed class RoleState
     /** Called after a process pause, during which the silence of peers means nothing. */
     public void onProcessPause() {}
 
+    /** Restarts the timers that were set with an earlier election timeout or heartbeat interval. */
+    public void onTimeoutsChanged() {}
+
     /** Called when bulk data may explain the silence of a peer. */
     public void onSlowLink(Event.SlowLink link) {}
 

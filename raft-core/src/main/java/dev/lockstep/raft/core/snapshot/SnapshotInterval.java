@@ -15,7 +15,6 @@ final class SnapshotInterval {
      */
     private static final int MAX_EXPANSION = 4;
 
-    private final RaftOptions options;
     private final boolean byReference;
 
     /** The size of the last snapshot of the kind that is taken automatically. */
@@ -24,8 +23,8 @@ final class SnapshotInterval {
     /**
      * @param byReference whether automatic snapshots omit the state
      */
-    SnapshotInterval(RaftOptions options, boolean byReference) {
-        this.options = options;
+    SnapshotInterval(boolean byReference) {
+
         this.byReference = byReference;
     }
 
@@ -36,7 +35,7 @@ final class SnapshotInterval {
     }
 
     /** Returns whether a snapshot is due after so many entries of this total weight. */
-    boolean isReached(long entries, long logBytes) {
+    boolean isReached(RaftOptions options, long entries, long logBytes) {
         if (options.snapshotEntries() > 0 && entries >= options.snapshotEntries()) {
             return true;
         }

@@ -65,7 +65,7 @@ public final class SnapshotTaker {
         this.truncator = truncator;
         this.snapshots = snapshots;
         this.snapshotInstaller = snapshotInstaller;
-        this.interval = new SnapshotInterval(env.options(), env.durableState() != null);
+        this.interval = new SnapshotInterval(env.durableState() != null);
         this.retention = new LogRetention(env, outbox, log, compaction, role);
     }
 
@@ -149,7 +149,8 @@ public final class SnapshotTaker {
 
     /** Returns whether enough was dispatched since the last snapshot. */
     private boolean isEnough(long index) {
-        return interval.isReached(index - compaction.lastIndex(), compaction.bytesSinceLast());
+        return interval.isReached(
+                env.options(), index - compaction.lastIndex(), compaction.bytesSinceLast());
     }
 
     public void onTaken(SnapshotMeta meta) {

@@ -20,7 +20,7 @@ public final class Environment {
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
     private final ReplicaId self;
-    private final RaftOptions options;
+    private RaftOptions options;
     private final SplittableRandom random;
     private final @Nullable LogPosition durableState;
     private Set<NodeId> unreachable = Collections.emptySet();
@@ -115,5 +115,9 @@ public final class Environment {
             unreachable = new TreeSet<>(); // allocated on use, to keep idle groups small
         }
         unreachable.add(node);
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

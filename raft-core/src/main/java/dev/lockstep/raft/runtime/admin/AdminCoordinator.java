@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AdminCoordinator {
     private final CoreScheduler host;
-    private final RaftOptions options;
+    private RaftOptions options;
     private final ReplicaId self;
     private final Consumer<Event> core;
     private final PendingTransfers transfers = new PendingTransfers();
@@ -367,5 +367,9 @@ public final class AdminCoordinator {
         awaitingLeader.forEach(waiter -> waiter.fail(why));
         awaitingLeader.clear();
         awaitingVoter.failAll(why);
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

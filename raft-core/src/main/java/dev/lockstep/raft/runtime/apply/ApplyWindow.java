@@ -28,8 +28,8 @@ final class ApplyWindow {
     private static final long PEAK_EXPIRY_NANOS = 1_000_000_000;
 
     private final ApplyLoad load;
-    private final long timeoutNanos;
-    private final long initialEntries;
+    private long timeoutNanos;
+    private long initialEntries;
     private long entries;
     private boolean full;
 
@@ -50,9 +50,13 @@ final class ApplyWindow {
 
     ApplyWindow(ApplyLoad load, Duration proposalTimeout) {
         this.load = load;
-        this.timeoutNanos = proposalTimeout.toNanos();
-        this.initialEntries = Math.max(MIN_INITIAL_ENTRIES, timeoutNanos / UNKNOWN_COST_NANOS);
+        changeTimeout(proposalTimeout.toNanos());
         this.entries = initialEntries;
+    }
+
+    void changeTimeout(long nanos) {
+        timeoutNanos = nanos;
+        initialEntries = Math.max(MIN_INITIAL_ENTRIES, nanos / UNKNOWN_COST_NANOS);
     }
 
     /** Starts a round, unless one is running. */

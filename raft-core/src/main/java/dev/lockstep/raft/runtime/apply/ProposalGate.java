@@ -56,8 +56,8 @@ public final class ProposalGate {
 
     private final RaftCore core;
     private final ProposalValidator validator;
-    private final RaftOptions options;
-    private final long timeoutNanos;
+    private RaftOptions options;
+    private long timeoutNanos;
     private final ApplyLoad load;
     private final ApplyWindow window;
     private final Proposals local;
@@ -456,5 +456,11 @@ public final class ProposalGate {
 
     private long share(double ofTimeout) {
         return (long) (timeoutNanos * ofTimeout);
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
+        timeoutNanos = next.proposalTimeout().toNanos();
+        window.changeTimeout(timeoutNanos);
     }
 }

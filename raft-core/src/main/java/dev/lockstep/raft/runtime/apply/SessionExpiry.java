@@ -15,7 +15,7 @@ public final class SessionExpiry {
 
     private static final long MIN_INTERVAL_NANOS = 5_000_000;
 
-    private final RaftOptions options;
+    private RaftOptions options;
     private final Applier applier;
     private final Consumer<Payload> proposer;
     private final long intervalNanos;
@@ -82,5 +82,9 @@ public final class SessionExpiry {
                     }
                     checking = false;
                 });
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.QuotaUse;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,17 +31,16 @@ public final class SessionMemory {
     /** Keeps many groups from taking a snapshot every few commands. */
     private static final long MIN_NOTE_BYTES = 64 * 1024;
 
-    private final long limitBytes;
-    private final long noteBytes;
+    private final LongSupplier budgetBytes;
     private final Function<@Nullable Configuration, MemberCapabilities> members;
     private final AtomicLong retainedBytes = new AtomicLong();
     private final AtomicLong usedBytes = new AtomicLong();
     private final AtomicInteger groupsWithSessions = new AtomicInteger();
 
     public SessionMemory(
-            long budgetBytes, Function<@Nullable Configuration, MemberCapabilities> members) {
-        this.limitBytes = budgetBytes / 4 * 3;
-        this.noteBytes = budgetBytes / 8;
+            LongSupplier budgetBytes,
+            Function<@Nullable Configuration, MemberCapabilities> members) {
+        this.budgetBytes = budgetBytes;
         this.members = members;
     }
 
@@ -72,7 +72,7 @@ public final class SessionMemory {
                 return true; // at most the running batch
             }
             // The first result fits whatever its size.
-            if (retainedBytes.getAndAdd(cost) >= limitBytes) {
+            if (retainedBytes.getAndAdd(cost) >= budgetBytes.getAsLong() / 4 * 3) {
                 retainedBytes.addAndGet(-cost);
                 return false;
             }
@@ -109,7 +109,9 @@ public final class SessionMemory {
 
         /** Returns how much of results a durable state machine may store between snapshots. */
         long noteIntervalBytes() {
-            return Math.max(MIN_NOTE_BYTES, noteBytes / Math.max(1, groupsWithSessions.get()));
+            return Math.max(
+                    MIN_NOTE_BYTES,
+                    budgetBytes.getAsLong() / 8 / Math.max(1, groupsWithSessions.get()));
         }
 
         public long usedBytes() {

@@ -21,14 +21,14 @@ public final class CallbackBacklog {
     private static final int MINIMUM_DIVISOR = 32;
 
     private final MemoryBudget.Account account;
-    private final long minimumBytes;
+    private final MemoryBudget budget;
 
     /** Not synchronized. A race skews the estimate slightly, and never unbalances the account. */
     private int unchargedBytes;
 
     public CallbackBacklog(MemoryBudget budget) {
         this.account = budget.account(MemoryUse.RESULTS);
-        this.minimumBytes = budget.limitBytes() / MINIMUM_DIVISOR;
+        this.budget = budget;
     }
 
     /** Counts a callback, and returns the task to queue in its place. */
@@ -51,6 +51,6 @@ public final class CallbackBacklog {
      * Returns whether the waiting callbacks have used their share, so new calls must be refused.
      */
     public boolean isFull() {
-        return account.bytes() > minimumBytes && !account.fits(0);
+        return account.bytes() > budget.limitBytes() / MINIMUM_DIVISOR && !account.fits(0);
     }
 }

@@ -18,7 +18,7 @@ public final class LinkMonitor {
 
     private record Sample(long takenNanos, List<Event.SlowLink> links) {}
 
-    private final long electionTimeoutNanos;
+    private volatile long electionTimeoutNanos;
     private volatile Function<NodeId, LinkDelay> delays = peer -> LinkDelay.NONE;
     private volatile @Nullable Sample latest;
 
@@ -58,5 +58,9 @@ public final class LinkMonitor {
     /** Returns whether flowing bytes delay the peer's responses by an election timeout or more. */
     public boolean delaysResponses(NodeId peer) {
         return delays.apply(peer).roundTripNanos() >= electionTimeoutNanos;
+    }
+
+    public void electionTimeout(long nanos) {
+        electionTimeoutNanos = nanos;
     }
 }

@@ -31,7 +31,7 @@ final class AdmissionControl {
 
     private final GroupId group;
     private final CoreLoop host;
-    private final RaftOptions options;
+    private volatile RaftOptions options;
     private final GroupView view;
     private final PendingBytes pendingBytes;
     private final CallbackBacklog callbacks;
@@ -297,5 +297,9 @@ final class AdmissionControl {
                         + "; nothing was done, try again after "
                         + retryAfter,
                 retryAfter);
+    }
+
+    void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

@@ -39,7 +39,7 @@ public final class AutopilotDriver implements RaftListener {
     private final Replica replica;
     private final RaftCore core;
     private final AutopilotPolicy policy;
-    private final long intervalNanos;
+    private long intervalNanos;
     private EventLoop.Cancellation timer = () -> {};
     private long sampledNanos;
     private long sampledCommit;
@@ -107,6 +107,10 @@ public final class AutopilotDriver implements RaftListener {
 
     /** Intervals end at multiples of their length, so that all groups wake the loop together. */
     private void startInterval(long term, long now) {
+        if (intervalNanos != replica.options.electionTimeout().toNanos()) {
+            intervalNanos = replica.options.electionTimeout().toNanos();
+            policy.changeInterval(replica.options.electionTimeout());
+        }
         sampledNanos = now;
         sampledCommit = core.commitIndex();
         long end = (Math.floorDiv(now + intervalNanos / 2, intervalNanos) + 1) * intervalNanos;

@@ -50,7 +50,8 @@ public final class GroupHandle implements PendingCall.Group {
     private final GroupId group;
     private final CoreLoop host;
     private final GroupTurn turn;
-    private final RaftOptions options;
+    private final RaftOptions configuredOptions;
+    private volatile RaftOptions options;
     private final ApplyQueue applyQueue;
     private final ProposalValidator validator;
     private final boolean appliesKeepAlives;
@@ -80,6 +81,7 @@ public final class GroupHandle implements PendingCall.Group {
         this.host = host;
         this.log = host.log(group, view);
         this.turn = new GroupTurn(host, log);
+        this.configuredOptions = options;
         this.options = options;
         this.applyQueue = applyQueue;
         this.validator = validator;
@@ -367,6 +369,19 @@ public final class GroupHandle implements PendingCall.Group {
 
     public RaftOptions options() {
         return options;
+    }
+
+    /** Returns the options without the changes made at run time. */
+    public RaftOptions configuredOptions() {
+        return configuredOptions;
+    }
+
+    /** Applies options to new requests at once, and to the replica in its next turn. */
+    public void changeOptions(RaftOptions next) {
+        options = next;
+        admission.changeOptions(next);
+        lifecycle.changeOptions(next);
+        lifecycle.submit(false, open -> open.changeOptions(options), stopped -> {});
     }
 
     public CompletableFuture<Payload> read(Payload query, ReadLevel level) {

@@ -36,9 +36,7 @@ public final class GroupLifecycle {
     private final GroupTurn turn;
     private final GroupView view;
     private final PendingBytes pendingBytes;
-    private final long timeoutNanos;
-    private final long transferTimeoutNanos;
-    private final long lingerNanos;
+    private volatile RaftOptions options;
     private final EventFeed events;
     private final Runnable whenClosed;
     private final GroupListeners listeners;
@@ -106,9 +104,7 @@ public final class GroupLifecycle {
         this.turn = turn;
         this.view = view;
         this.pendingBytes = pendingBytes;
-        this.timeoutNanos = options.proposalTimeout().toNanos();
-        this.transferTimeoutNanos = options.electionTimeout().multipliedBy(2).toNanos();
-        this.lingerNanos = Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);
+        this.options = options;
         this.events = events;
         this.whenClosed = whenClosed;
         this.listeners = new GroupListeners(group, turn::post);
@@ -196,7 +192,9 @@ public final class GroupLifecycle {
                             replica.core.readiness().closing();
                         }
                         if (replica != null && replica.leads()) {
-                            transferLeadership(host.clock().nanoTime() + transferTimeoutNanos);
+                            transferLeadership(
+                                    host.clock().nanoTime()
+                                            + 2 * options.electionTimeout().toNanos());
                         } else {
                             drain();
                         }
@@ -311,7 +309,7 @@ public final class GroupLifecycle {
         waiting.add(pending);
         if (pending.hasDeadline) {
             host.after(
-                    timeoutNanos,
+                    options.proposalTimeout().toNanos(),
                     () -> {
                         if (queued != null && queued.remove(pending)) {
                             pending.fail(notOpenYet());
@@ -373,14 +371,16 @@ public final class GroupLifecycle {
     private void lingerAndDrain() {
         if (servesForwarders && replica != null && !replica.leads()) {
             handedOver.complete(null);
-            host.after(lingerNanos, this::drain);
+            host.after(
+                    Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS),
+                    this::drain);
         } else {
             drain();
         }
     }
 
     private void drain() {
-        drain(host.clock().nanoTime() + timeoutNanos);
+        drain(host.clock().nanoTime() + options.proposalTimeout().toNanos());
     }
 
     /** Waits for accepted requests while they can still complete, and then stops. */
@@ -395,5 +395,9 @@ public final class GroupLifecycle {
         } else {
             stop();
         }
+    }
+
+    void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

@@ -67,7 +67,7 @@ public final class HostFailureDetector {
     private final HostIdentity identity;
     private final ReplicaId self;
     private final SplittableRandom random;
-    private final long timeoutNanos;
+    private volatile long timeoutNanos;
     private final LinkMonitor links;
     private final Map<NodeId, Watched> watched = new ConcurrentSkipListMap<>();
 
@@ -164,6 +164,17 @@ public final class HostFailureDetector {
         this.timeoutNanos = timeoutNanos;
         this.links = new LinkMonitor(timeoutNanos);
         this.random = new SplittableRandom(seed);
+    }
+
+    /** Returns the host's election timeout. Thread-safe. */
+    public long electionTimeoutNanos() {
+        return timeoutNanos;
+    }
+
+    /** Changes the election timeout from the next probe on. Thread-safe. */
+    public void electionTimeout(long nanos) {
+        timeoutNanos = nanos;
+        links.electionTimeout(nanos);
     }
 
     public LinkMonitor links() {

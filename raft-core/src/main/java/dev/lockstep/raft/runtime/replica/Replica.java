@@ -77,7 +77,7 @@ public final class Replica implements SnapshotOwner {
     final AdminCoordinator admin;
     final CopyCountRequests copies;
     final ReplySender replies;
-    final RaftOptions options;
+    RaftOptions options;
     final StatusPublisher publisher;
     final PeerListCheck peerList;
     final GroupView view;
@@ -145,7 +145,7 @@ public final class Replica implements SnapshotOwner {
                         store,
                         readLoop,
                         turn,
-                        again -> host.after(options.heartbeatInterval().toNanos(), again));
+                        again -> host.after(handle.options().heartbeatInterval().toNanos(), again));
         this.options = options;
         this.view = handle.view();
         this.logTime = new LogClockSync(core, host.clock(), messages::sendSoon);
@@ -324,6 +324,16 @@ public final class Replica implements SnapshotOwner {
             meter.disconnected(peer);
         }
         step(connected ? new Event.Connected(peer) : new Event.Disconnected(peer));
+    }
+
+    void changeOptions(RaftOptions next) {
+        options = next;
+        admin.changeOptions(next);
+        replies.changeOptions(next);
+        gate.changeOptions(next);
+        sessionExpiry.changeOptions(next);
+        download.changeOptions(next);
+        step(new Event.OptionsChanged(next));
     }
 
     public ReplicaQuiescence quiescence() {

@@ -45,7 +45,7 @@ final class ReplySender {
     private final CoreLoop host;
     private final HostResults results;
     private final GroupTurn turn;
-    private final RaftOptions options;
+    private RaftOptions options;
     private final LongSupplier term;
     private final BiPredicate<ReplicaId, Message> network;
 
@@ -229,5 +229,9 @@ final class ReplySender {
                         results.of(to.node())
                                 .release(queue.stream().mapToLong(Unsent::bytes).sum()));
         unsent.clear();
+    }
+
+    void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

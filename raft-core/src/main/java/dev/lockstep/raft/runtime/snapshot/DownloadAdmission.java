@@ -28,7 +28,7 @@ public final class DownloadAdmission {
 
     private final SnapshotMemory memory;
     private final SnapshotOwner replica;
-    private final RaftOptions options;
+    private RaftOptions options;
     private final BooleanSupplier isTransferring;
     private final ObjLongConsumer<Runnable> timer;
 
@@ -219,5 +219,9 @@ public final class DownloadAdmission {
 
     private void step(SnapshotEvent event) {
         replica.step(new Event.Snapshots(event));
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
     }
 }

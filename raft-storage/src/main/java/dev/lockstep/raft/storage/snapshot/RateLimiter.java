@@ -11,7 +11,10 @@ import java.util.function.LongSupplier;
 public final class RateLimiter {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-    private final long bytesPerSecond;
+    /** A waiting thread notices a new rate within this time. */
+    private static final long MAX_PAUSE_NANOS = NANOS_PER_SECOND;
+
+    private volatile long bytesPerSecond;
     private final LongSupplier nanoTime;
     private final LongConsumer pause;
 
@@ -19,7 +22,7 @@ public final class RateLimiter {
     private long freeNanos;
 
     /**
-     * @param bytesPerSecond at least 1
+     * @param bytesPerSecond 0 for no limit
      * @param pause sleeps for the given nanoseconds, and may return early
      */
     RateLimiter(long bytesPerSecond, LongSupplier nanoTime, LongConsumer pause) {
@@ -37,18 +40,34 @@ public final class RateLimiter {
      * Accounts for a transfer and waits until it is within the rate or the thread is interrupted.
      */
     void throttle(long bytes) {
+        long rate = bytesPerSecond;
+        if (rate == 0) {
+            return;
+        }
         long until = reserve(bytes);
         for (long left = until - nanoTime.getAsLong();
-                left > 0 && !Thread.currentThread().isInterrupted();
+                left > 0 && rate == bytesPerSecond && !Thread.currentThread().isInterrupted();
                 left = until - nanoTime.getAsLong()) {
-            pause.accept(left);
+            pause.accept(Math.min(left, MAX_PAUSE_NANOS));
+        }
+    }
+
+    long bytesPerSecond() {
+        return bytesPerSecond;
+    }
+
+    /** Changes the rate, and cancels the waits that the old rate imposed. */
+    synchronized void bytesPerSecond(long rate) {
+        if (rate != bytesPerSecond) {
+            bytesPerSecond = rate;
+            freeNanos = nanoTime.getAsLong();
         }
     }
 
     private synchronized long reserve(long bytes) {
         long now = nanoTime.getAsLong();
         long from = freeNanos - now < 0 ? now : freeNanos;
-        double nanos = (double) bytes * NANOS_PER_SECOND / bytesPerSecond;
+        double nanos = bytesPerSecond == 0 ? 0 : (double) bytes * NANOS_PER_SECOND / bytesPerSecond;
         freeNanos = from + (long) nanos;
         return freeNanos;
     }

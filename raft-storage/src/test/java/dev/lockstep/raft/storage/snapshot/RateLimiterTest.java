@@ -39,6 +39,22 @@ class RateLimiterTest {
     }
 
     @Test
+    void newRateEndsAWaitThatTheOldRateImposed() {
+        RateLimiter[] limiter = new RateLimiter[1];
+        limiter[0] =
+                new RateLimiter(
+                        1,
+                        now::get,
+                        nanos -> {
+                            now.addAndGet(nanos);
+                            limiter[0].bytesPerSecond(1_000);
+                        });
+        limiter[0].throttle(1_000_000);
+        limiter[0].throttle(1_000);
+        assertThat(now.get() - 7).isEqualTo(2 * SECOND);
+    }
+
+    @Test
     void timeInWhichNothingWasWrittenIsNotSavedUp() {
         RateLimiter pace = pace(1_000);
         now.addAndGet(60 * SECOND);
