@@ -113,6 +113,26 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void optionsChangeOnEveryNodeOrNone() throws IOException {
+        startThree("g");
+        run("status --wait").prints("healthy");
+        run("options set storage.snapshot-bytes-per-second=20MiB groups.g.snapshot-bytes=1GiB")
+                .prints("n1, n2, n3 until each restarts");
+        run("options").prints("20MiB*", "groups.g.snapshot-bytes", "1GiB*");
+        run("options set election-timeout=30s --node n2").prints("Changed on n2");
+        run("status --wait").prints("election-timeout differs: n1=3s, n2=30s, n3=3s");
+        run("options set heartbeat-interval=5s --node n2").fails(3, "starts elections");
+        run("options set max-sessions=1").fails(3, "cannot change at run time");
+        run("options set sleep-after=10s").fails(3, "n2: ", "No option was changed");
+        assertThat(hosts.get("n1").options().values()).containsEntry("sleep-after", "0");
+        run("options reset election-timeout").prints("Reset");
+        assertThat(run("--json options").json().getAsJsonArray("differences")).isEmpty();
+
+        environment.remove("LOCKSTEPCTL_TOKEN");
+        run("options set proposal-timeout=1s").fails(5, "credentials");
+    }
+
+    @Test
     void commandsCoverAllGroups() throws IOException {
         startThree("a", "b", "c");
         run("snapshot").fails(2, "3 groups", "--all-groups");

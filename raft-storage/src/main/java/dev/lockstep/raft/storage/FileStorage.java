@@ -288,9 +288,7 @@ public final class FileStorage implements Storage {
     }
 
     private Disk limit(Disk disk) {
-        return snapshotBytesPerSecond == 0
-                ? disk
-                : new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
+        return new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
     }
 
     private static boolean sharesSpace(Disk log, Disk volume) {

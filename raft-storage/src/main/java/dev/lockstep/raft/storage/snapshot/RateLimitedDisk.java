@@ -17,6 +17,10 @@ public final class RateLimitedDisk implements Disk {
         this.limiter = limiter;
     }
 
+    RateLimiter limiter() {
+        return limiter;
+    }
+
     @Override
     public long usableBytes() throws IOException {
         return disk.usableBytes();

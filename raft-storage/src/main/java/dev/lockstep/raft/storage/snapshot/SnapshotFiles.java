@@ -20,6 +20,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -209,5 +210,19 @@ public final class SnapshotFiles implements SnapshotStore, Closeable {
     public void close() throws IOException {
         catalog.close();
         downloads.close();
+    }
+
+    @Override
+    public OptionalLong bytesPerSecond() {
+        return disk instanceof RateLimitedDisk limited
+                ? OptionalLong.of(limited.limiter().bytesPerSecond())
+                : OptionalLong.empty();
+    }
+
+    @Override
+    public void bytesPerSecond(long limit) {
+        if (disk instanceof RateLimitedDisk limited) {
+            limited.limiter().bytesPerSecond(limit);
+        }
     }
 }
