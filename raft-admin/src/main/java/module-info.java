@@ -24,6 +24,8 @@ module dev.lockstep.raft.admin {
             com.google.gson;
     opens dev.lockstep.raft.admin.cluster to
             com.google.gson;
+    opens dev.lockstep.raft.admin.doctor to
+            com.google.gson;
     opens dev.lockstep.raft.admin.v1 to
             com.google.gson;
 }

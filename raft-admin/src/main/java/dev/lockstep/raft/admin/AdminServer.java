@@ -24,7 +24,6 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -135,15 +134,7 @@ public final class AdminServer implements HostExtension, AutoCloseable {
         }
         List<String> names = new ArrayList<>(allowedHosts);
         names.addAll(List.of(name, listen.host()));
-        routes =
-                new AdminRoutes(
-                        host,
-                        readinessChecks,
-                        new AdminApi(
-                                host,
-                                recorder,
-                                keys == null ? SSLContext::getDefault : keys::trustOnlyContext),
-                        scrape);
+        routes = new AdminRoutes(host, readinessChecks, new AdminApi(host, recorder, keys), scrape);
         http =
                 new HttpServer(
                         node.value(),

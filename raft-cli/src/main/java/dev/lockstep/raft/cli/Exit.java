@@ -3,7 +3,7 @@ package dev.lockstep.raft.cli;
 /** The exit codes. The first four are also those of {@code lockstep-storage}. */
 enum Exit {
     OK(0, "success"),
-    CHECK_FAILED(1, "not healthy, not safe to stop, or damage found"),
+    CHECK_FAILED(1, "not healthy, not safe to stop, or a risk or damage found"),
     USAGE(2, "invalid usage"),
     REFUSED(3, "refused or failed"),
     UNREACHABLE(4, "no endpoint is reachable"),

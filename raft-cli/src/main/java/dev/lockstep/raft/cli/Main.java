@@ -105,6 +105,7 @@ public final class Main {
         CommandLine line =
                 new CommandLine(new LockstepCommand(connection, output))
                         .addSubcommand(new StatusCommand(connection, output))
+                        .addSubcommand(new DoctorCommand(connection, output))
                         .addSubcommand(new MembersCommand(connection, output))
                         .addSubcommand(new BackupCommand(connection, output))
                         .addSubcommand(new OptionsCommand(connection, output))

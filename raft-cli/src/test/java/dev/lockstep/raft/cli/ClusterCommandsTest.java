@@ -241,7 +241,7 @@ class ClusterCommandsTest {
         hosts.remove(node).close(Duration.ofSeconds(5));
     }
 
-    private static final class Stateless implements StateMachine {
+    static final class Stateless implements StateMachine {
         @Override
         public Payload apply(Command command) {
             return Payload.EMPTY;

@@ -7,6 +7,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.Strictness;
 import dev.lockstep.raft.admin.api.BackupRequest;
+import dev.lockstep.raft.admin.api.Diagnosis;
 import dev.lockstep.raft.admin.api.KeyPageRequest;
 import dev.lockstep.raft.admin.api.KeyRequest;
 import dev.lockstep.raft.admin.api.LeadershipResult;
@@ -21,20 +22,22 @@ import dev.lockstep.raft.admin.cluster.ClusterSurvey;
 import dev.lockstep.raft.admin.cluster.NodeReport;
 import dev.lockstep.raft.admin.cluster.PeerClient;
 import dev.lockstep.raft.admin.cluster.SharedCall;
+import dev.lockstep.raft.admin.doctor.NodeFacts;
 import dev.lockstep.raft.admin.local.ActivityRecorder;
 import dev.lockstep.raft.admin.local.BackupReporter;
+import dev.lockstep.raft.admin.local.FactsCollector;
 import dev.lockstep.raft.admin.local.NodeReporter;
 import dev.lockstep.raft.admin.local.OptionsReport;
 import dev.lockstep.raft.model.LeaderBalance;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.node.Backup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.lang.reflect.RecordComponent;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -56,6 +59,8 @@ public final class AdminApi implements AutoCloseable {
                     GroupQueries.DETAIL_PATH,
                     NodeReport.PATH,
                     OptionsInfo.PATH,
+                    NodeFacts.PATH,
+                    Diagnosis.PATH,
                     "/v1/coordination",
                     "/v1/locks",
                     "/v1/leases",
@@ -86,6 +91,8 @@ public final class AdminApi implements AutoCloseable {
     private final PeerClient peers;
     private final SharedCall<NodeReport> reports;
     private final ClusterSurvey survey;
+    private final FactsCollector facts;
+    private final SharedCall<Diagnosis> diagnoses;
     private final GroupQueries queries;
     private final GroupOperations operations;
     private final CoordinationApi coordination;
@@ -102,14 +109,18 @@ public final class AdminApi implements AutoCloseable {
      * Creates the API of a host.
      *
      * @param recorder a recorder that already receives the host's events and metrics
-     * @param peerTrust supplies a context without a private key, to verify other endpoints
+     * @param tls the endpoint's credentials, whose CAs verify other endpoints; null without TLS
      */
-    public AdminApi(RaftHost host, ActivityRecorder recorder, Callable<SSLContext> peerTrust) {
+    public AdminApi(RaftHost host, ActivityRecorder recorder, @Nullable ClientPortTls tls) {
         this.host = host;
         host.groups().forEach(recorder::adopt);
-        peers = new PeerClient(peerTrust, executor);
+        peers =
+                new PeerClient(
+                        tls == null ? SSLContext::getDefault : tls::trustOnlyContext, executor);
         reports = new SharedCall<>(new NodeReporter(host, recorder, executor)::report, executor);
         survey = new ClusterSurvey(host, reports::get, peers, executor);
+        facts = new FactsCollector(host, recorder, tls, executor);
+        diagnoses = new SharedCall<>(new Doctor(survey, facts, executor)::diagnose, executor);
         queries = new GroupQueries(host, survey);
         operations = new GroupOperations(host, survey);
         coordination = new CoordinationApi(host, operations, executor);
@@ -133,6 +144,8 @@ public final class AdminApi implements AutoCloseable {
                         case GroupQueries.PAGE_PATH -> queries.page(query);
                         case GroupQueries.DETAIL_PATH ->
                                 queries.detail(query.apply("name"), addressee != null);
+                        case NodeFacts.PATH -> facts.collect();
+                        case Diagnosis.PATH -> diagnoses.get();
                         case NodeReport.PATH -> reports.get();
                         case "/v1/coordination" ->
                                 CompletableFuture.completedFuture(coordination.groups());
@@ -259,6 +272,7 @@ public final class AdminApi implements AutoCloseable {
     public void close() {
         stop();
         peers.close();
+        facts.close();
         executor.shutdown();
     }
 }

@@ -43,7 +43,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import javax.net.ssl.SSLContext;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -105,7 +104,7 @@ class AdminApiTest {
                                             .withSegmentBytes(4 << 20))
                             .transport(NettyTransport.plaintext())
                             .start();
-            Node node = new Node(host, new AdminApi(host, recorder, SSLContext::getDefault));
+            Node node = new Node(host, new AdminApi(host, recorder, null));
             nodes.put(name, node);
             host.open("g", new Echo())
                     .addListener(

@@ -1,0 +1,29 @@
+package dev.lockstep.raft.admin.api;
+
+import java.util.List;
+
+/**
+ * The risks that one node finds in the cluster.
+ *
+ * @param cluster the cluster's name
+ * @param node the node that responded
+ * @param findings at least one for each of {@link #CHECKS}, in that order
+ */
+public record Diagnosis(String cluster, String node, List<Finding> findings) {
+    /** The route that returns this record. */
+    public static final String PATH = "/v1/doctor";
+
+    /** The names of the checks. Later releases may add more. */
+    public static final List<String> CHECKS =
+            List.of(
+                    "nodes",
+                    "sync",
+                    "clock",
+                    "disk",
+                    "descriptors",
+                    "certificates",
+                    "versions",
+                    "options",
+                    "voters",
+                    "backup");
+}

@@ -1,0 +1,149 @@
+package dev.lockstep.raft.admin.local;
+
+import dev.lockstep.raft.admin.cluster.PeerClient;
+import dev.lockstep.raft.admin.doctor.NodeFacts;
+import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.spi.FileDescriptors;
+import dev.lockstep.raft.transport.netty.NettyTransport;
+import dev.lockstep.raft.transport.netty.tls.ClientPortTls;
+import dev.lockstep.raft.transport.netty.tls.ClientPorts;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Collects this node's facts for the doctor. It writes nothing and sends no Raft message. */
+public final class FactsCollector implements AutoCloseable {
+    private static final long DISK_TIMEOUT_MILLIS = 1000;
+
+    private final RaftHost host;
+    private final ActivityRecorder recorder;
+    private final @Nullable ClientPortTls adminTls;
+    private final Executor executor;
+
+    /** A hung volume blocks this thread only. The timeout answers the requests that it drops. */
+    private final ThreadPoolExecutor disk =
+            new ThreadPoolExecutor(
+                    0,
+                    1,
+                    10,
+                    TimeUnit.SECONDS,
+                    new ArrayBlockingQueue<>(16),
+                    new DefaultThreadFactory("lockstep-admin-disk", true),
+                    new ThreadPoolExecutor.DiscardPolicy());
+
+    public FactsCollector(
+            RaftHost host,
+            ActivityRecorder recorder,
+            @Nullable ClientPortTls adminTls,
+            Executor executor) {
+        this.host = host;
+        this.recorder = recorder;
+        this.adminTls = adminTls;
+        this.executor = executor;
+    }
+
+    /** Returns the facts, without the volumes if they do not respond. */
+    public CompletableFuture<NodeFacts> collect() {
+        long receivedMillis = System.currentTimeMillis();
+        return CompletableFuture.supplyAsync(this::volumes, disk)
+                .orTimeout(DISK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .handleAsync(
+                        (volumes, failure) ->
+                                failure == null
+                                        ? facts(receivedMillis, volumes, null)
+                                        : facts(receivedMillis, List.of(), describe(failure)),
+                        executor);
+    }
+
+    private static String describe(Throwable failure) {
+        return failure instanceof TimeoutException
+                ? "its volumes did not report their free space within a second"
+                : "its free space cannot be read: " + PeerClient.describe(failure);
+    }
+
+    private NodeFacts facts(
+            long receivedMillis, List<NodeFacts.Volume> volumes, @Nullable String volumesError) {
+        OptionalLong limit = FileDescriptors.processLimit();
+        return new NodeFacts(
+                receivedMillis,
+                System.currentTimeMillis(),
+                recorder.syncs(),
+                host.status().oldestUnsynced().toMillis(),
+                volumes,
+                volumesError,
+                limit.isPresent()
+                        ? new NodeFacts.Descriptors(FileDescriptors.countOpen(), limit.getAsLong())
+                        : null,
+                certificates(),
+                OptionsReport.of(host),
+                BackupReporter.report(host));
+    }
+
+    private List<NodeFacts.Volume> volumes() {
+        try {
+            return host.volumes().stream()
+                    .map(
+                            each ->
+                                    new NodeFacts.Volume(
+                                            each.contents(), each.usableBytes(), each.totalBytes()))
+                    .toList();
+        } catch (IOException e) {
+            throw new CompletionException(e);
+        }
+    }
+
+    private List<NodeFacts.Certificate> certificates() {
+        List<NodeFacts.Certificate> all = new ArrayList<>();
+        if (host.transport() instanceof NettyTransport netty) {
+            add(all, "transport", netty.certificateChain(), netty.trustedAuthorities());
+        }
+        ClientPorts.of(host).forEach(tls -> add(all, "client", tls.chain(), tls.trusted()));
+        if (adminTls != null) {
+            add(all, "admin", adminTls.chain(), adminTls.trusted());
+        }
+        return all;
+    }
+
+    private static void add(
+            List<NodeFacts.Certificate> all,
+            String port,
+            List<X509Certificate> chain,
+            List<X509Certificate> trusted) {
+        for (X509Certificate each : chain) {
+            if (each.equals(chain.get(0)) || !trusted.contains(each)) {
+                all.add(describe(port, false, each));
+            }
+        }
+        trusted.stream()
+                .filter(each -> chain.indexOf(each) != 0)
+                .forEach(each -> all.add(describe(port, true, each)));
+    }
+
+    private static NodeFacts.Certificate describe(
+            String port, boolean trusted, X509Certificate certificate) {
+        return new NodeFacts.Certificate(
+                port,
+                trusted,
+                certificate.getSubjectX500Principal().getName(),
+                UUID.nameUUIDFromBytes(certificate.getPublicKey().getEncoded()).toString(),
+                certificate.getNotBefore().toInstant().toEpochMilli(),
+                certificate.getNotAfter().toInstant().toEpochMilli());
+    }
+
+    @Override
+    public void close() {
+        disk.shutdown();
+    }
+}
