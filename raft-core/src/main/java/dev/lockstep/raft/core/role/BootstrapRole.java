@@ -172,6 +172,9 @@ public final class BootstrapRole extends RoleState {
         }
         gatherEvidence();
         if (isLate) {
+            if (state.bootstrap.held() == null) {
+                evidence.checkSilence();
+            }
             state.notifier.waits(waitingWarning());
         }
     }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.core.role;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.NodeId;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.TreeSet;
 
@@ -17,6 +18,7 @@ final class NewGroupEvidence {
 
     private final TreeSet<NodeId> withoutGroup = new TreeSet<>();
     private final TreeSet<NodeId> unopened = new TreeSet<>();
+    private List<NodeId> missingBefore = List.of();
     private boolean isPending;
 
     void require(Collection<NodeId> hosts) {
@@ -41,9 +43,17 @@ final class NewGroupEvidence {
 
     /** Returns the hosts whose response is still needed. */
     List<NodeId> missing() {
-        return isPending
-                ? List.of()
-                : required.stream().filter(node -> !withoutGroup.contains(node)).toList();
+        return required.stream().filter(node -> !withoutGroup.contains(node)).toList();
+    }
+
+    /**
+     * Withdraws the verdict if a host that connected after it has been silent since the previous
+     * call. Called once per election timeout, so that a response in flight withdraws nothing.
+     */
+    void checkSilence() {
+        List<NodeId> missing = missing();
+        isPending &= Collections.disjoint(missing, missingBefore);
+        missingBefore = missing;
     }
 
     /** Stays true while hosts restart: this replica takes part in the bootstrap or hears of it. */

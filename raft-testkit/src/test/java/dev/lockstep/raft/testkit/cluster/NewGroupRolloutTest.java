@@ -212,9 +212,11 @@ class NewGroupRolloutTest {
         assertThat(orders(1).history()).isEmpty();
     }
 
-    @Test
-    void groupThatOnlyFormerMembersStoreIsNeitherPendingNorBootstrapped() throws IOException {
-        foundThree(8); // n1 must reconnect before the voters have responded
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void groupThatOnlyFormerMembersStoreIsNeitherPendingNorBootstrapped(int seed)
+            throws IOException {
+        foundThree(seed);
         rollOut(NEW);
         assertServedBy(1, 2, 3);
         rollOut(OLD);
@@ -226,6 +228,8 @@ class NewGroupRolloutTest {
         for (int node = 4; node <= 6; node++) {
             kill(node);
             start(node, NEW);
+            // The group is pending if the voters respond first, until n1 has reconnected.
+            world.pass(Duration.ofSeconds(10));
             assertNeitherPendingNorReady(node);
         }
         assertThat(histories).hasSize(1);
