@@ -12,7 +12,6 @@ import dev.lockstep.raft.storage.io.FileSystemDisk;
 import dev.lockstep.raft.storage.io.IoExecutors;
 import dev.lockstep.raft.storage.io.MemoryShortage;
 import dev.lockstep.raft.storage.io.StagingBuffers;
-import dev.lockstep.raft.storage.snapshot.RateLimitedDisk;
 import dev.lockstep.raft.storage.snapshot.RateLimiter;
 import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import dev.lockstep.raft.storage.volume.VolumeChecks;
@@ -287,10 +286,6 @@ public final class FileStorage implements Storage {
         }
     }
 
-    private Disk limit(Disk disk) {
-        return new RateLimitedDisk(disk, RateLimiter.of(snapshotBytesPerSecond));
-    }
-
     private static boolean sharesSpace(Disk log, Disk volume) {
         return log instanceof FileSystemDisk first
                 && volume instanceof FileSystemDisk second
@@ -305,11 +300,12 @@ public final class FileStorage implements Storage {
                         : new LogSizeLimit(logBytes, segmentBytes);
         Disk disk = opener.open();
         Disk volume = snapshots == null ? null : snapshots.open(disk);
-        Disk limited = limit(volume == null ? disk : volume);
         SnapshotPlacement placement =
-                volume == null
-                        ? new SnapshotPlacement(limited, null, true)
-                        : new SnapshotPlacement(disk, limited, sharesSpace(disk, volume));
+                new SnapshotPlacement(
+                        disk,
+                        volume,
+                        volume == null || sharesSpace(disk, volume),
+                        RateLimiter.of(snapshotBytesPerSecond));
         try {
             LogStore log =
                     new LogOpener(disk, placement, random, executors, bound, firstSegmentBytes, cut)

@@ -92,6 +92,14 @@ class SnapshotVolumeTest {
     }
 
     @Test
+    void rateLimitOfTheVolumeCanBeChanged() throws IOException {
+        try (LogStore store = open(log, volume)) {
+            store.snapshots().bytesPerSecond(1 << 20);
+            assertThat(store.snapshots().bytesPerSecond()).hasValue(1 << 20);
+        }
+    }
+
+    @Test
     void mismatchedVolumesAreRefusedUnchanged() throws IOException {
         run(log, volume);
         CrashDisk otherLog = new CrashDisk();

@@ -9,6 +9,8 @@ import dev.lockstep.raft.storage.io.FileNames;
 import dev.lockstep.raft.storage.meta.VolumeIdentity;
 import dev.lockstep.raft.storage.meta.VolumeLink;
 import dev.lockstep.raft.storage.meta.VolumeStamp;
+import dev.lockstep.raft.storage.snapshot.RateLimitedDisk;
+import dev.lockstep.raft.storage.snapshot.RateLimiter;
 import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
@@ -26,17 +28,21 @@ public final class SnapshotPlacement implements Closeable {
     private final Disk log;
     private final @Nullable Disk volume;
     private final boolean sharesSpace;
+    private final RateLimiter limiter;
     private @Nullable Closeable lock;
     private @Nullable SnapshotVolume attached;
 
     /**
      * @param volume the separate snapshot directory, or null if there is none
      * @param sharesSpace whether snapshots take free space from the log
+     * @param limiter paces the writing and verification of snapshots
      */
-    public SnapshotPlacement(Disk log, @Nullable Disk volume, boolean sharesSpace) {
+    public SnapshotPlacement(
+            Disk log, @Nullable Disk volume, boolean sharesSpace, RateLimiter limiter) {
         this.log = log;
         this.volume = volume;
         this.sharesSpace = sharesSpace;
+        this.limiter = limiter;
     }
 
     public boolean isSeparate() {
@@ -47,9 +53,9 @@ public final class SnapshotPlacement implements Closeable {
         return sharesSpace;
     }
 
-    /** Returns the disk that holds the snapshots. */
+    /** Returns the disk that holds the snapshots, with its rate limit. */
     public Disk disk() {
-        return attached == null ? log : attached;
+        return new RateLimitedDisk(attached == null ? log : attached, limiter);
     }
 
     /** Measures the space of the log's volume, and of the snapshots' if they have their own. */

@@ -12,6 +12,7 @@ import dev.lockstep.raft.spi.SnapshotSection;
 import dev.lockstep.raft.storage.CrashDisk;
 import dev.lockstep.raft.storage.Samples;
 import dev.lockstep.raft.storage.io.IoExecutors;
+import dev.lockstep.raft.storage.snapshot.RateLimiter;
 import dev.lockstep.raft.storage.snapshot.SnapshotFootprint;
 import dev.lockstep.raft.storage.volume.SnapshotPlacement;
 import java.io.IOException;
@@ -87,7 +88,7 @@ class AutomaticLimitTest {
         LogSizeLimit bound = new LogSizeLimit(8L * SEGMENT, SEGMENT, automatic);
         return new LogOpener(
                         disk,
-                        new SnapshotPlacement(disk, null, true),
+                        new SnapshotPlacement(disk, null, true, RateLimiter.of(0)),
                         new Random(1),
                         IoExecutors.none(Runnable::run),
                         bound,
