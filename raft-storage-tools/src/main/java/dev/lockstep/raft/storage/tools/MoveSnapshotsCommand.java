@@ -25,6 +25,9 @@ final class MoveSnapshotsCommand {
         terminal.print(
                 "Node %s will keep its snapshots in %s. If this command is interrupted, repeat it.",
                 directory.identity().node(), target);
+        if (!lost) {
+            printSource(target);
+        }
         if (to != null) {
             terminal.print("Before a downgrade, move them back with --back.");
         }
@@ -45,5 +48,17 @@ final class MoveSnapshotsCommand {
                 to == null
                         ? "without storage.snapshot-directory"
                         : "with storage.snapshot-directory=" + target);
+    }
+
+    /** A copy of a data directory still names the original's volume, which a move would empty. */
+    private void printSource(Path target) throws IOException {
+        Path source = directory.snapshotVolume();
+        if (source != null && !source.equals(target)) {
+            terminal.print(
+                    "The snapshots were last in %s, and a move deletes them there. If %s is a copy,"
+                            + " that volume belongs to the original: first run this command with"
+                            + " --to and the path of the copied volume.",
+                    source, directory.path());
+        }
     }
 }

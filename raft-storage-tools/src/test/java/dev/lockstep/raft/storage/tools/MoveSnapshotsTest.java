@@ -47,7 +47,8 @@ class MoveSnapshotsTest {
         assertThat(refused.err()).contains("Mount the volume");
         assertThat(recovered).doesNotExist();
 
-        succeed("move-snapshots", data, "--to", remounted, "--yes");
+        assertThat(succeed("move-snapshots", data, "--to", remounted, "--yes"))
+                .contains("were last in " + root.toRealPath().resolve("volume"));
         Path rescued = root.resolve("rescued");
         succeed("rescue", data, "--into", rescued, "--yes");
         succeed("recover", rescued, "--into", recovered, "--cluster", "new", "--yes");
