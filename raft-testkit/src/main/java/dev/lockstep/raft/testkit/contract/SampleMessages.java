@@ -75,7 +75,15 @@ final class SampleMessages {
         };
     }
 
-    static List<Message> ofEveryType() {
+    /** Returns the messages of snapshot compression, which a transport need not carry. */
+    static List<Message> ofCompression() {
+        return List.of(
+                new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
+                new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)));
+    }
+
+    /** Returns the messages that every transport must carry. */
+    static List<Message> required() {
         List<Entry> entries = Samples.entriesOfEveryKind();
         List<Message> all =
                 new ArrayList<>(
@@ -100,8 +108,6 @@ final class SampleMessages {
                                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1),
                                 in(Lane.SNAPSHOT, 1000),
                                 SnapshotChunk.NONE,
-                                new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
-                                new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
                                 new FetchEntry(POSITION),
                                 new EntryCopy(entries.get(0)),
                                 new RequestSleep(TERM, POSITION, INDEX),

@@ -70,6 +70,14 @@ public abstract class TransportContract {
         return Duration.ofSeconds(30);
     }
 
+    /**
+     * Returns whether the transport supports snapshot compression, whose messages are then tested
+     * too. The default is {@code false}.
+     */
+    protected boolean carriesCompressedSnapshots() {
+        return false;
+    }
+
     @BeforeEach
     final void reserveAddresses() throws IOException {
         hosts = new Endpoints(this);
@@ -114,12 +122,21 @@ public abstract class TransportContract {
     @Test
     void everyMessageTypeArrivesUnchanged() throws Exception {
         Endpoint sender = connectedSender();
-        for (Message message : SampleMessages.ofEveryType()) {
+        for (Message message : SampleMessages.required()) {
             hosts().deliver(
                             sender,
                             N2,
                             message,
                             "a transport must carry every message type, including " + message);
+        }
+    }
+
+    @Test
+    void compressedSnapshotsArriveUnchanged() throws Exception {
+        Assumptions.assumeTrue(carriesCompressedSnapshots(), "carriesCompressedSnapshots is false");
+        Endpoint sender = connectedSender();
+        for (Message message : SampleMessages.ofCompression()) {
+            hosts().deliver(sender, N2, message, "snapshot compression needs " + message);
         }
     }
 

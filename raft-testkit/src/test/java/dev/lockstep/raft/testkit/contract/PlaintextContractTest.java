@@ -30,6 +30,11 @@ class PlaintextContractTest extends TransportContract {
     }
 
     @Override
+    protected boolean carriesCompressedSnapshots() {
+        return true;
+    }
+
+    @Override
     protected Transport transport(ClusterId cluster, NodeId node) {
         return NettyTransport.plaintext();
     }
