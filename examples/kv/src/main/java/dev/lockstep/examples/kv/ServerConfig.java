@@ -152,7 +152,22 @@ final class ServerConfig implements IDefaultValueProvider {
                         }
                     });
         }
+        warnOfClientServerKeys(others.keySet(), source);
         return others;
+    }
+
+    /** Only warns, because a configuration with these keys must keep starting after an upgrade. */
+    private static void warnOfClientServerKeys(Set<String> keys, String source) {
+        List<String> unused =
+                keys.stream().filter(key -> fold(key).startsWith("clientserver")).toList();
+        if (!unused.isEmpty()) {
+            log.warn(
+                    "Ignoring {} ({}): this server serves only Redis clients. Set their port,"
+                            + " password and TLS with --redis-port, --requirepass-file and"
+                            + " --redis-tls-certificate",
+                    unused,
+                    source);
+        }
     }
 
     /**

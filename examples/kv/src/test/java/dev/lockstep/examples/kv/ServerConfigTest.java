@@ -3,6 +3,9 @@ package dev.lockstep.examples.kv;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import dev.lockstep.examples.kv.command.ClientSettings;
 import dev.lockstep.examples.kv.demo.RespClient;
 import dev.lockstep.examples.kv.store.Reply;
@@ -20,6 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine;
 
 @Timeout(60)
@@ -98,6 +102,26 @@ class ServerConfigTest {
     })
     void rejectsMistakesInTheFile(String entry, String message) {
         assertThatThrownBy(() -> load(entry, Map.of())).hasMessageContaining(message);
+    }
+
+    @Test
+    void warnsThatClientServerKeysAreIgnored() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger(ServerConfig.class);
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        logger.addAppender(events);
+        try {
+            load(
+                    "client-server.listen=127.0.0.1:2",
+                    Map.of("LOCKSTEP_CLIENT_SERVER_TOKEN", "hunter2"));
+        } finally {
+            logger.detachAppender(events);
+        }
+        assertThat(events.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anyMatch(message -> message.contains("Ignoring [client-server.listen]"))
+                .anyMatch(message -> message.contains("Ignoring [LOCKSTEP_CLIENT_SERVER_TOKEN]"))
+                .noneMatch(message -> message.contains("hunter2"));
     }
 
     @Test
