@@ -104,6 +104,7 @@ final class StorageCommand {
                             + " does not exist, or is not a file or directory. Name a backup, a"
                             + " backup set, or the data directory of a stopped host.");
         }
+        VerifyBackupCommand.refuseParentOfSets(path);
         try (DataDirectory opened = DataDirectory.shared(path)) {
             return new VerifyCommand(opened, terminal()).run() ? DONE : DAMAGED;
         }

@@ -5,6 +5,7 @@ import dev.lockstep.raft.runtime.backup.BackupManifest;
 import dev.lockstep.raft.runtime.backup.BackupReader;
 import dev.lockstep.raft.storage.StorageInspection;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks a backup file or a backup set as a restore does. Streams each file and writes nothing. */
@@ -30,8 +33,34 @@ final class VerifyBackupCommand {
             return Files.isRegularFile(path);
         }
         return (BackupManifest.existsIn(path) || !BackupManifest.backupsIn(path).isEmpty())
-                && !Files.exists(path.resolve("identity"))
-                && StorageInspection.segments(OverlayDisk.of(path)).isEmpty();
+                && !isDataDirectory(path);
+    }
+
+    /** Refuses {@code backup.directory}, or a host's directory in it, and names a set instead. */
+    static void refuseParentOfSets(Path directory) throws IOException {
+        if (isDataDirectory(directory)) {
+            return;
+        }
+        Optional<Path> manifest;
+        try (Stream<Path> found =
+                Files.find(
+                        directory, 3, (file, attributes) -> file.endsWith(BackupManifest.FILE))) {
+            manifest = found.findFirst();
+        } catch (UncheckedIOException e) {
+            return; // the search only improves the message that the caller gives otherwise
+        }
+        if (manifest.isPresent()) {
+            throw new RefusedException(
+                    directory
+                            + " contains backup sets, but is not one. Nothing was checked. Name"
+                            + " one set, such as "
+                            + manifest.get().getParent());
+        }
+    }
+
+    private static boolean isDataDirectory(Path directory) throws IOException {
+        return Files.exists(directory.resolve("identity"))
+                || !StorageInspection.segments(OverlayDisk.of(directory)).isEmpty();
     }
 
     /**

@@ -48,6 +48,17 @@ class VerifyBackupTest {
     }
 
     @Test
+    void parentOfSetsIsRefusedWithTheNameOfASet() throws IOException {
+        Path set = Files.createDirectories(directory.resolve("demo@n1/00000001"));
+        Files.createFile(set.resolve(BackupManifest.FILE));
+        for (Path parent : List.of(directory, directory.resolve("demo@n1"))) {
+            Tool.Result result = Tool.run("verify", parent);
+            assertThat(result.exit()).isEqualTo(3);
+            assertThat(result.toString()).contains("Name one set, such as " + set);
+        }
+    }
+
+    @Test
     void setIsCheckedAgainstItsManifest() throws IOException {
         saveSet(List.of(GROUP));
         Path manifest = directory.resolve(BackupManifest.FILE);
