@@ -122,6 +122,21 @@ class ScheduledBackupsTest {
     }
 
     @Test
+    void lastSetWithAGroupThatTheHostHasLostIsKept() throws IOException {
+        start("data", "a", "b");
+        SOON.until(() -> BackupSet.verify(nextSet()).size() == 2);
+        Path full = status().lastGoodSet();
+        host.group("b").close();
+        host.removeThoughMember("b").join();
+        Path smaller = nextSet();
+        nextSet();
+        nextSet();
+        SOON.until(() -> Files.notExists(smaller));
+        assertThat(BackupSet.verify(full)).hasSize(2);
+        SOON.until(() -> sets("Z").size() == 3);
+    }
+
+    @Test
     void setThatIsCorruptAtARestartIsReplaced() throws IOException {
         Path first = start("data", "a");
         host.close();

@@ -61,14 +61,24 @@ final class SetArchive {
         return new StoredSet(directory, number, started, State.UNFINISHED);
     }
 
-    /** Deletes the sets that a new good set with these histories makes unnecessary. */
+    /**
+     * Deletes the sets that a new good set with these histories makes unnecessary. Of those, the
+     * one with the most groups that the new set lacks stays: the host may have lost these groups.
+     */
     void retain(int keep, Map<GroupId, UUID> histories) throws IOException {
         int kept = 0;
         List<StoredSet> expired = new ArrayList<>();
+        StoredSet fullest = null;
+        long mostLacking = 0;
         for (StoredSet set : list()) {
             if (set.sharesHistory(histories)) {
                 if (set.state() != State.GOOD || kept == keep) {
                     expired.add(set);
+                    long lacking = set.state() == State.GOOD ? set.countOutside(histories) : 0;
+                    if (lacking > mostLacking) {
+                        fullest = set;
+                        mostLacking = lacking;
+                    }
                 } else if (set.hasAllFiles()) {
                     kept++;
                 }
@@ -76,6 +86,7 @@ final class SetArchive {
                 expired.add(set);
             }
         }
+        expired.remove(fullest);
         deleteAll(expired);
     }
 

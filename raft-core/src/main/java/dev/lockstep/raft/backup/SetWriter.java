@@ -76,7 +76,10 @@ final class SetWriter {
                                 .formatted(missing, missing + saved.size(), firstFailure));
             }
             if (saved.isEmpty()) {
-                return new Result(saved, "this host has no group with state to save");
+                return new Result(
+                        saved,
+                        "this host has no group with state to save. If it is a witness or a"
+                                + " standby, schedule backups on the other hosts only");
             }
             set.complete(List.of());
             return new Result(saved, null);

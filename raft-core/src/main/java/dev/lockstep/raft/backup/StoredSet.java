@@ -133,6 +133,14 @@ record StoredSet(Path parent, long number, Instant started, State state) {
                         group -> histories.containsKey(group) && has(group, histories.get(group)));
     }
 
+    /** Counts the groups that this set has a file of, but not with one of the given histories. */
+    long countOutside(Map<GroupId, UUID> histories) {
+        return savedGroups().stream()
+                .filter(group -> Files.exists(file(group)))
+                .filter(group -> !histories.containsKey(group) || !has(group, histories.get(group)))
+                .count();
+    }
+
     private boolean has(GroupId group, UUID history) {
         try {
             return historyOf(file(group)).equals(history);
