@@ -75,11 +75,25 @@ final class SampleMessages {
         };
     }
 
-    /** Returns the messages of snapshot compression, which a transport need not carry. */
-    static List<Message> ofCompression() {
+    /** Returns the content that hosts work without, as they do with a peer of an older release. */
+    static List<Message> optional() {
+        List<NodeId> founders = List.of(Samples.N1, Samples.N2);
         return List.of(
                 new FetchSnapshot(INDEX, SNAPSHOT, INDEX + 1, true),
-                new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)));
+                new CompressedChunk(SNAPSHOT, INDEX, 2000, Samples.payload(1000)),
+                new FoundingState(founders, Samples.FOUNDING.completed(), true, List.of()),
+                new FoundingState(
+                        founders, Samples.FOUNDING.completed(), true, List.of(Samples.N2)),
+                new ForwardProposal(
+                        TERM, ID, EntryKind.COMMAND, Samples.payload(60), -ID, INDEX + 1, INDEX),
+                new ForwardProposal(
+                        TERM,
+                        ID,
+                        EntryKind.SESSION_COMMAND,
+                        Samples.payload(60),
+                        -ID,
+                        INDEX + 1,
+                        INDEX));
     }
 
     /** Returns the messages that every transport must carry. */
@@ -116,22 +130,11 @@ final class SampleMessages {
                                 new RequestAttributes(ID, INDEX),
                                 new AttributesReply(ID, Map.of("client", "n1:7100", "zone", "a")),
                                 new FoundingState(List.of(Samples.N1, Samples.N2), null, false)));
-        for (List<NodeId> serving : List.of(List.<NodeId>of(), List.of(Samples.N2))) {
-            all.add(
-                    new FoundingState(
-                            List.of(Samples.N1, Samples.N2),
-                            Samples.FOUNDING.completed(),
-                            true,
-                            serving));
-        }
         all.addAll(withFlags(true));
         all.addAll(withFlags(false));
         for (EntryKind kind : EntryKind.values()) {
             if (kind.isForClients()) {
                 all.add(new ForwardProposal(TERM, ID, kind, Samples.payload(60)));
-                all.add(
-                        new ForwardProposal(
-                                TERM, ID, kind, Samples.payload(60), -ID, INDEX + 1, INDEX));
             }
         }
         for (ProposalReply.Outcome outcome : ProposalReply.Outcome.values()) {

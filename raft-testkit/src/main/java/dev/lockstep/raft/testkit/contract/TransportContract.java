@@ -71,10 +71,10 @@ public abstract class TransportContract {
     }
 
     /**
-     * Returns whether the transport supports snapshot compression, whose messages are then tested
-     * too. The default is {@code false}.
+     * Returns whether the transport carries the optional messages and components, which are then
+     * tested too. The default is {@code false}.
      */
-    protected boolean carriesCompressedSnapshots() {
+    protected boolean carriesOptionalContent() {
         return false;
     }
 
@@ -132,11 +132,11 @@ public abstract class TransportContract {
     }
 
     @Test
-    void compressedSnapshotsArriveUnchanged() throws Exception {
-        Assumptions.assumeTrue(carriesCompressedSnapshots(), "carriesCompressedSnapshots is false");
+    void optionalContentArrivesUnchanged() throws Exception {
+        Assumptions.assumeTrue(carriesOptionalContent(), "carriesOptionalContent is false");
         Endpoint sender = connectedSender();
-        for (Message message : SampleMessages.ofCompression()) {
-            hosts().deliver(sender, N2, message, "snapshot compression needs " + message);
+        for (Message message : SampleMessages.optional()) {
+            hosts().deliver(sender, N2, message, "the transport must carry " + message);
         }
     }
 

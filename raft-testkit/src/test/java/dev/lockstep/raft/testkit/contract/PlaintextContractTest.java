@@ -30,7 +30,7 @@ class PlaintextContractTest extends TransportContract {
     }
 
     @Override
-    protected boolean carriesCompressedSnapshots() {
+    protected boolean carriesOptionalContent() {
         return true;
     }
 

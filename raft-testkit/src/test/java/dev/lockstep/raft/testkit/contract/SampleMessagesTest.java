@@ -13,7 +13,7 @@ class SampleMessagesTest {
     @Test
     void everyMessageTypeHasASample() {
         List<Message> all = new ArrayList<>(SampleMessages.required());
-        all.addAll(SampleMessages.ofCompression());
+        all.addAll(SampleMessages.optional());
         assertThat(all)
                 .<Class<?>>extracting(Message::getClass)
                 .containsOnly(Message.class.getPermittedSubclasses());
