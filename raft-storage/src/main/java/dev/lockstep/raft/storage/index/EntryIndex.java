@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.storage.format.RecordLocation;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,8 +14,6 @@ import org.jspecify.annotations.Nullable;
  * IndexFile}, for a very long log.
  */
 public final class EntryIndex {
-    private static final int MAX_KEPT_UNSYNCED = 16;
-
     private final LiveBytes live;
     private LogPosition base;
     private final EntryLocations locations;
@@ -25,10 +24,20 @@ public final class EntryIndex {
 
     private final List<LogPosition> terms = new ArrayList<>(1);
 
-    /** The newest entries, which are not yet durable. The objects are shared with the appender. */
-    private final ArrayList<Entry> unsynced = new ArrayList<>(0);
+    // Copies of what an append needs. With many groups, each further object is a cache miss.
+    private long lastTerm;
+    private long lastIndex;
 
-    private int unsyncedPeak;
+    /** No entry is located after this. */
+    private long maxPlace;
+
+    /**
+     * The newest entries, which are not yet durable, or null if there are none. The objects are
+     * shared with the appender.
+     */
+    private Entry @Nullable [] unsynced;
+
+    private int unsyncedCount;
 
     /**
      * @param base the position before the first retained entry
@@ -38,6 +47,7 @@ public final class EntryIndex {
         this.base = base;
         this.live = live;
         this.locations = new EntryLocations(live.indexFile());
+        updateLast();
     }
 
     /**
@@ -52,6 +62,7 @@ public final class EntryIndex {
             keep(i, RecordLocation.LOST, 0);
         }
         this.terms.addAll(terms);
+        updateLast();
     }
 
     /** Copies the locations of the entries that the other index also contains. */
@@ -73,7 +84,8 @@ public final class EntryIndex {
         locations.retain(0, 0);
         count = 0;
         terms.clear();
-        unsynced.clear();
+        retainUnsynced(0, 0);
+        updateLast();
     }
 
     /** Returns the positions of the entries whose data is lost. */
@@ -110,6 +122,23 @@ public final class EntryIndex {
         locations.set(i, place, length);
         live.add(place, length);
         bytes += length;
+        maxPlace = Math.max(maxPlace, place);
+    }
+
+    private void updateLast() {
+        lastIndex = base.index() + count;
+        lastTerm = count == 0 ? base.term() : termAt(lastIndex);
+    }
+
+    /** Keeps only a range of the unsynced entries. */
+    private void retainUnsynced(int from, int until) {
+        if (unsynced == null || from == until) {
+            unsynced = null;
+        } else {
+            System.arraycopy(unsynced, from, unsynced, 0, until - from);
+            Arrays.fill(unsynced, until - from, unsyncedCount, null);
+        }
+        unsyncedCount = until - from;
     }
 
     private void dropped(int from, int until) {
@@ -153,10 +182,10 @@ public final class EntryIndex {
     /** Drops the entries up to and including the position, which becomes the base. */
     synchronized void moveBase(LogPosition position) {
         int drop = (int) Math.min(position.index() - base.index(), count);
-        int dropUnsynced = Math.max(drop - (count - unsynced.size()), 0);
+        int dropUnsynced = Math.max(drop - (count - unsyncedCount), 0);
         dropped(0, drop);
         locations.retain(drop, count);
-        unsynced.subList(0, dropUnsynced).clear();
+        retainUnsynced(dropUnsynced, unsyncedCount);
         count -= drop;
         LogPosition first = count == 0 ? null : positionAt(position.index() + 1);
         terms.removeIf(run -> run.index() <= position.index() + 1);
@@ -164,6 +193,7 @@ public final class EntryIndex {
             terms.add(0, first);
         }
         base = position;
+        updateLast();
     }
 
     private LogPosition positionAt(long index) {
@@ -171,7 +201,7 @@ public final class EntryIndex {
     }
 
     public synchronized LogPosition last() {
-        return count == 0 ? base : new LogPosition(lastTerm(), base.index() + count);
+        return new LogPosition(lastTerm, lastIndex);
     }
 
     /** Returns the position of the first retained entry of each term. */
@@ -191,25 +221,37 @@ public final class EntryIndex {
 
     /** Appends an entry that is already on disk. */
     public synchronized void add(long term, long place, int length) {
-        keep(count, place, length);
-        count++;
-        if (terms.isEmpty() || lastTerm() != term) {
-            terms.add(new LogPosition(term, base.index() + count));
-        }
+        append(term, place, length);
     }
 
     /**
      * Appends an entry, which is served from memory until {@link #synced}.
      *
+     * @param following the number of entries that are about to be added after it
      * @return whether it is the only unsynced entry
      */
-    public synchronized boolean add(Entry entry, long place, int length) {
-        add(entry.term(), place, length);
-        assert entry.index() == base.index() + count
-                : "entry " + entry.position() + " was added at index " + (base.index() + count);
-        unsynced.add(entry);
-        unsyncedPeak = Math.max(unsyncedPeak, unsynced.size());
-        return unsynced.size() == 1;
+    public synchronized boolean add(Entry entry, long place, int length, int following) {
+        append(entry.term(), place, length);
+        assert entry.index() == lastIndex
+                : "entry " + entry.position() + " was added at index " + lastIndex;
+        if (unsynced == null) {
+            unsynced = new Entry[1 + following];
+        } else if (unsyncedCount == unsynced.length) {
+            unsynced =
+                    Arrays.copyOf(unsynced, unsyncedCount + Math.max(unsyncedCount, 1 + following));
+        }
+        unsynced[unsyncedCount++] = entry;
+        return unsyncedCount == 1;
+    }
+
+    private void append(long term, long place, int length) {
+        keep(count, place, length);
+        count++;
+        lastIndex++;
+        if (count == 1 || lastTerm != term) {
+            terms.add(new LogPosition(term, lastIndex));
+            lastTerm = term;
+        }
     }
 
     /** Drops the entries at and after the index. */
@@ -223,17 +265,15 @@ public final class EntryIndex {
                         + " and "
                         + count
                         + " entries";
-        int firstUnsynced = count - unsynced.size();
-        unsynced.subList(
-                        Math.min(Math.max(keep - firstUnsynced, 0), unsynced.size()),
-                        unsynced.size())
-                .clear();
+        int firstUnsynced = count - unsyncedCount;
+        retainUnsynced(0, Math.max(keep - firstUnsynced, 0));
         dropped(keep, count);
         locations.retain(0, keep);
         count = keep;
         while (!terms.isEmpty() && terms.get(terms.size() - 1).index() >= from) {
             terms.remove(terms.size() - 1);
         }
+        updateLast();
     }
 
     /**
@@ -242,20 +282,13 @@ public final class EntryIndex {
      * @return whether all entries are now durable
      */
     public synchronized boolean synced(long before) {
-        int first = count - unsynced.size();
-        int done = 0;
-        while (done < unsynced.size() && locations.place(first + done) < before) {
+        int first = count - unsyncedCount;
+        int done = maxPlace < before ? unsyncedCount : 0;
+        while (done < unsyncedCount && locations.place(first + done) < before) {
             done++;
         }
-        unsynced.subList(0, done).clear();
-        if (!unsynced.isEmpty()) {
-            return false;
-        }
-        if (unsyncedPeak > MAX_KEPT_UNSYNCED) {
-            unsynced.trimToSize(); // release the memory of a burst
-            unsyncedPeak = 0;
-        }
-        return true;
+        retainUnsynced(done, unsyncedCount);
+        return unsyncedCount == 0;
     }
 
     /** Returns whether any entry is in a segment up to {@code last}. */
@@ -341,17 +374,14 @@ public final class EntryIndex {
                 break;
             }
         }
-        int firstUnsynced = count - unsynced.size();
+        int firstUnsynced = count - unsyncedCount;
         int stored = Math.max(Math.min(end, firstUnsynced), first);
         List<Entry> tail =
-                List.copyOf(
-                        unsynced.subList(
-                                Math.max(stored - firstUnsynced, 0),
-                                Math.max(end - firstUnsynced, 0)));
+                unsynced == null || stored == end
+                        ? List.of()
+                        : List.of(
+                                Arrays.copyOfRange(
+                                        unsynced, stored - firstUnsynced, end - firstUnsynced));
         return selection(first, stored, tail);
-    }
-
-    private long lastTerm() {
-        return terms.get(terms.size() - 1).term();
     }
 }

@@ -22,6 +22,11 @@ final class EntryLocations {
     /** The page last read from the file, or null. */
     private @Nullable IndexPage loaded;
 
+    /** The last page, or null if unknown. An append through it avoids two cache misses. */
+    private @Nullable IndexPage tail;
+
+    private int tailNumber;
+
     EntryLocations(IndexFile file) {
         this.file = file;
     }
@@ -36,17 +41,25 @@ final class EntryLocations {
 
     /** Replaces an element, or appends one. */
     void set(int i, long place, int length) {
+        if (tail != null && numberOf(i) == tailNumber && !tail.isEvicted()) {
+            tail.set(offsetOf(i), place, length, file);
+            return;
+        }
         if (numberOf(i) == pages.size()) {
             if (!pages.isEmpty()) {
                 pages.get(pages.size() - 1).evictIfNeeded(file);
             }
-            pages.add(new IndexPage());
+            // A log that has filled one page is likely to fill the next.
+            pages.add(new IndexPage(pages.isEmpty() ? 2 : PAGE_ENTRIES));
         }
+        tailNumber = pages.size() - 1;
+        tail = pages.get(tailNumber);
         pageOf(i).set(offsetOf(i), place, length, file);
     }
 
     /** Keeps only a range, whose first element becomes element 0. */
     void retain(int from, int until) {
+        tail = null;
         if (from == until) {
             remove(pages);
             start = 0;

@@ -11,8 +11,8 @@ final class IndexPage {
     private static final long[] NO_PLACES = {};
     private static final int[] NO_LENGTHS = {};
 
-    private long[] places = NO_PLACES;
-    private int[] lengths = NO_LENGTHS;
+    private long[] places;
+    private int[] lengths;
 
     /** The page's copy in the file, or null if it has none that is current. */
     private IndexFile.@Nullable Slot slot;
@@ -25,6 +25,12 @@ final class IndexPage {
 
     /** Consecutive entries in one segment, starting at an offset in the page. */
     record Run(int first, int entries, long segment, long bytes) {}
+
+    /** Creates a page that grows on demand beyond the given number of entries. */
+    IndexPage(int capacity) {
+        places = new long[capacity];
+        lengths = new int[capacity];
+    }
 
     boolean isEvicted() {
         return slot != null && places.length == 0;

@@ -3,6 +3,7 @@ package dev.lockstep.raft.storage.index;
 import dev.lockstep.raft.storage.format.RecordHeader;
 import dev.lockstep.raft.storage.format.RecordKind;
 import dev.lockstep.raft.storage.segment.DataLoss;
+import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -16,8 +17,15 @@ public final class LostStateTracker {
     private @Nullable DataLoss hardState;
     private @Nullable DataLoss entries;
 
-    /** The record checksums of lost entries by index, where known. */
-    private final TreeMap<Long, Integer> checksums = new TreeMap<>();
+    /** The record checksums of lost entries by index, where known. Allocated on use. */
+    private @Nullable TreeMap<Long, Integer> checksums;
+
+    private synchronized Map<Long, Integer> checksums() {
+        if (checksums == null) {
+            checksums = new TreeMap<>();
+        }
+        return checksums;
+    }
 
     public void everything(DataLoss why) {
         everything = everything == null ? why : everything;
@@ -41,22 +49,26 @@ public final class LostStateTracker {
 
     public void entry(RecordHeader entry, DataLoss why) {
         assert entry.kind() == RecordKind.ENTRY : entry;
-        checksums.put(entry.index(), entry.checksum());
+        checksums().put(entry.index(), entry.checksum());
         entries(why);
     }
 
     public synchronized void entryIsKnown(long index) {
-        checksums.remove(index);
+        if (checksums != null) {
+            checksums.remove(index);
+        }
     }
 
     /** Drops the checksums at and after the index. */
     synchronized void truncatedFrom(long index) {
-        checksums.tailMap(index, true).clear();
+        if (checksums != null) {
+            checksums.tailMap(index, true).clear();
+        }
     }
 
     /** Returns whether the checksum matches that of the lost entry, or none is known. */
     public synchronized boolean allows(long index, int checksum) {
-        Integer known = checksums.get(index);
+        Integer known = checksums == null ? null : checksums.get(index);
         return known == null || known == checksum;
     }
 
@@ -67,11 +79,16 @@ public final class LostStateTracker {
     /** Inherits the lost entries of a replica whose other state a checkpoint has restored. */
     public void inheritLostEntries(LostStateTracker other) {
         entries = other.everything == null ? other.entries : other.everything;
-        checksums.putAll(other.checksums);
+        if (other.checksums != null) {
+            checksums().putAll(other.checksums);
+        }
     }
 
     /** Drops the checksums of entries that were replaced or removed between the two indexes. */
     public synchronized void retainChecksums(EntryIndex now, EntryIndex before) {
+        if (checksums == null) {
+            return;
+        }
         checksums
                 .keySet()
                 .removeIf(

@@ -26,7 +26,7 @@ public final class ReplicaLog {
     private final long key;
     private final ReplicaId id;
     private final EntryIndex index;
-    private final List<Entry> configurations = new ArrayList<>();
+    private final List<Entry> configurations = new ArrayList<>(0);
     private @Nullable Founding founding;
     private HardState hardState = HardState.INITIAL;
     private long lastTimestampMillis;
@@ -288,16 +288,26 @@ public final class ReplicaLog {
     /** Returns why the entry may not follow {@code last}, or null if it may. */
     public static @Nullable String violation(
             LogPosition last, HardState hardState, long term, long index) {
-        if (index != last.index() + 1) {
-            return "entry " + term + ":" + index + " cannot follow " + last;
+        return violation(last.term(), last.index(), hardState, term, index);
+    }
+
+    static @Nullable String violation(
+            long lastTerm, long lastIndex, HardState hardState, long term, long index) {
+        if (index != lastIndex + 1) {
+            return "entry "
+                    + term
+                    + ":"
+                    + index
+                    + " cannot follow "
+                    + new LogPosition(lastTerm, lastIndex);
         }
-        if (term < last.term()) {
+        if (term < lastTerm) {
             return "entry "
                     + term
                     + ":"
                     + index
                     + " has an older term than its predecessor "
-                    + last;
+                    + new LogPosition(lastTerm, lastIndex);
         }
         if (term > hardState.term()) {
             // The term must be durable before its entries, or a restarted server could vote again
@@ -310,9 +320,5 @@ public final class ReplicaLog {
                     + hardState.term();
         }
         return null;
-    }
-
-    static @Nullable String violation(LogPosition last, HardState hardState, Entry next) {
-        return violation(last, hardState, next.term(), next.index());
     }
 }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Rejects a write that recovery would treat as corrupt, before any part of it is applied. */
@@ -30,7 +31,8 @@ public final class WriteValidator {
             require(replica, replica.violation(last, base));
             last = base.index() > last.index() ? base : last;
         }
-        for (Entry copy : write.copies()) {
+        for (int i = 0; i < write.copies().size(); i++) {
+            Entry copy = write.copies().get(i);
             boolean isKept =
                     copy.index() <= last.index() && (base == null || copy.index() > base.index());
             require(
@@ -41,8 +43,19 @@ public final class WriteValidator {
                                     + copy.position()
                                     + " is outside the log that this write leaves");
         }
-        for (Entry entry : write.entries()) {
-            require(replica, ReplicaLog.violation(last, hardState, entry));
+        checkEntries(replica, last, hardState, write.entries());
+    }
+
+    private static void checkEntries(
+            ReplicaLog replica, LogPosition last, HardState hardState, List<Entry> entries) {
+        long lastTerm = last.term();
+        long lastIndex = last.index();
+        for (int i = 0; i < entries.size(); i++) {
+            Entry entry = entries.get(i);
+            require(
+                    replica,
+                    ReplicaLog.violation(
+                            lastTerm, lastIndex, hardState, entry.term(), entry.index()));
             if (entry.payload().size() > MAX_PAYLOAD_BYTES) {
                 throw new IllegalArgumentException(
                         "group '"
@@ -51,7 +64,8 @@ public final class WriteValidator {
                                 + entry.payload().size()
                                 + " bytes is too large");
             }
-            last = entry.position();
+            lastTerm = entry.term();
+            lastIndex = entry.index();
         }
     }
 

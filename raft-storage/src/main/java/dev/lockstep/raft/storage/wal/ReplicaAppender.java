@@ -47,7 +47,8 @@ final class ReplicaAppender {
             reclaimer.entriesDropped();
         }
         EntryIndex index = replica.index();
-        for (Entry copy : write.copies()) {
+        for (int i = 0; i < write.copies().size(); i++) {
+            Entry copy = write.copies().get(i);
             long place = writer.writeEntry(encoder.entry(replica.key(), copy));
             replica.observe(copy);
             // Safe before the sync: the copy is read only after it is reported durable.
@@ -58,7 +59,7 @@ final class ReplicaAppender {
             Entry entry = entries.get(i);
             long place = writer.writeEntry(encoder.entry(replica.key(), entry));
             replica.observe(entry);
-            if (index.add(entry, place, encoder.length())) {
+            if (index.add(entry, place, encoder.length(), entries.size() - 1 - i)) {
                 writer.awaitSync(index);
             }
         }

@@ -25,7 +25,7 @@ class EntryIndexTest {
 
     private boolean addUnsynced(long term) {
         long next = index.last().index() + 1;
-        return index.add(entry(term, next, 10), RecordLocation.of(9, BYTES * (int) next), BYTES);
+        return index.add(entry(term, next, 10), RecordLocation.of(9, BYTES * (int) next), BYTES, 0);
     }
 
     @Test
