@@ -6,6 +6,8 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogRoom;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.replica.CoreLoop;
 import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
@@ -64,11 +66,7 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
             List<GroupCommitWriter.Refused> notDone =
                     of(each, refused, GroupCommitWriter.Refused::job);
             if (!done.isEmpty() || !notDone.isEmpty()) {
-                each.post(
-                        () -> {
-                            done.forEach(job -> each.runGuarded(job.whenDurable()));
-                            notDone.forEach(one -> one.job().whenRefused().accept(one.log()));
-                        });
+                each.post(() -> report(each, done, notDone));
             }
         }
         if (cause != null) {
@@ -82,8 +80,31 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
         }
     }
 
-    private static <T> List<T> of(
+    private static void report(
+            CoreLoop loop,
+            List<GroupCommitWriter.Job> durable,
+            List<GroupCommitWriter.Refused> refused) {
+        for (int i = 0; i < durable.size(); i++) {
+            GroupCommitWriter.Job job = durable.get(i);
+            try {
+                job.lane().durable(job);
+            } catch (Throwable e) { // the other groups must still learn of the sync
+                JvmErrors.rethrow(e);
+                Throwables.log(
+                        LOG,
+                        "Reporting a sync on core loop {} failed; this is a bug",
+                        loop.name(),
+                        e);
+            }
+        }
+        refused.forEach(one -> one.job().lane().refused(one.log()));
+    }
+
+    private <T> List<T> of(
             CoreLoop loop, List<T> outcomes, Function<T, GroupCommitWriter.Job> job) {
+        if (outcomes.isEmpty() || loops.all().size() == 1) {
+            return outcomes;
+        }
         List<T> selected = new ArrayList<>();
         for (int i = 0; i < outcomes.size(); i++) {
             if (job.apply(outcomes.get(i)).lane().coreLoop() == loop) {
@@ -95,7 +116,7 @@ final class LogEventRouter implements GroupCommitWriter.Listener {
 
     @Override
     public void invalid(GroupCommitWriter.Job job, Fault fault) {
-        job.lane().coreLoop().post(() -> job.whenInvalid().accept(fault));
+        job.lane().coreLoop().post(() -> job.lane().invalid(fault));
     }
 
     @Override

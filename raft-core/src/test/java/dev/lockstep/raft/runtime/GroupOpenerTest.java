@@ -149,7 +149,7 @@ class GroupOpenerTest {
                 List<GroupCommitWriter.Job> durable,
                 List<GroupCommitWriter.Refused> refused,
                 @Nullable DiskFullException full) {
-            durable.forEach(job -> job.lane().coreLoop().post(job.whenDurable()));
+            durable.forEach(job -> job.lane().coreLoop().post(() -> job.lane().durable(job)));
         }
 
         @Override

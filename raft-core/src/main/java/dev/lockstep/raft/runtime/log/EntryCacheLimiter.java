@@ -46,6 +46,9 @@ public final class EntryCacheLimiter {
         private boolean used;
         private boolean closed;
 
+        /** Whether it is in {@link #turns}. Saves a lookup in each turn. */
+        private boolean isListed;
+
         /**
          * Creates an account.
          *
@@ -65,9 +68,7 @@ public final class EntryCacheLimiter {
         }
         account.used = true;
         count(account, account.cachedBytes.getAsLong());
-        if (account.bytes > 0) {
-            turns.add(account);
-        }
+        listIfCached(account);
         if (host.mustEvict()) {
             evict();
             if (host.mustEvict()) {
@@ -115,15 +116,21 @@ public final class EntryCacheLimiter {
             Iterator<Account> first = turns.iterator();
             Account account = first.next();
             first.remove();
+            account.isListed = false;
             if (account.used) {
                 account.used = false;
             } else {
                 account.freeMemory.run();
                 count(account, account.cachedBytes.getAsLong());
             }
-            if (account.bytes > 0) {
-                turns.add(account);
-            }
+            listIfCached(account);
+        }
+    }
+
+    private void listIfCached(Account account) {
+        if (account.bytes > 0 && !account.isListed) {
+            account.isListed = true;
+            turns.add(account);
         }
     }
 

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.log;
 
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +69,9 @@ public final class GroupCommitWriter {
     /** Whether the first waiting job does not fit in the reserve. */
     private boolean blockedOnSpace;
 
+    /** Until a job is rejected, the log loop need not read the lanes, which are cold here. */
+    private boolean everRefused;
+
     private boolean pollScheduled;
     private boolean continuationScheduled;
     private volatile @Nullable Fault failure;
@@ -80,22 +83,19 @@ public final class GroupCommitWriter {
     private volatile long oldestInFlightNanos;
 
     /**
-     * One replica's write. At most one of its callbacks runs.
+     * One replica's write. Its lane receives at most one outcome.
      *
      * @param seenRefusals the number of rejections that the replica had seen when it queued the
      *     write
-     * @param whenDurable runs once the write is durable
-     * @param whenRefused runs if the disk is full; the replica's later queued jobs get no callback
-     * @param whenInvalid runs if the write is inconsistent with the log
+     * @param number the write's number at the replica's {@link SyncGate}
      */
     public record Job(
             ReplicaWrite write,
             Lane lane,
             int seenRefusals,
             long queuedNanos,
-            Runnable whenDurable,
-            Consumer<WrittenLog> whenRefused,
-            Consumer<Fault> whenInvalid) {
+            long number,
+            PersistToken token) {
         /** Returns the remainder of a job that the store accepted only in part. */
         Job without(WrittenLog taken) {
             boolean isCut = write.truncateFrom() > taken.lastIndex();
@@ -108,16 +108,18 @@ public final class GroupCommitWriter {
                             write.base(),
                             write.copies(),
                             write.entries());
-            return new Job(
-                    rest, lane, seenRefusals, queuedNanos, whenDurable, whenRefused, whenInvalid);
+            return new Job(rest, lane, seenRefusals, queuedNanos, number, token);
         }
     }
 
     /** A job rejected for lack of space, and the state of its replica's log. */
     public record Refused(Job job, WrittenLog log) {}
 
-    /** Identifies the writes that a replica queued before it learned of a rejection. */
-    public static final class Lane {
+    /**
+     * Receives the outcomes of one replica's writes on its core loop, and identifies the writes
+     * that the replica queued before it learned of a rejection.
+     */
+    public abstract static class Lane {
         private final CoreScheduler coreLoop;
 
         /** Confined to the log loop. */
@@ -127,7 +129,7 @@ public final class GroupCommitWriter {
         private int seenRefusals;
 
         /** Creates the lane for a replica whose callbacks run on the given loop. */
-        public Lane(CoreScheduler coreLoop) {
+        protected Lane(CoreScheduler coreLoop) {
             this.coreLoop = coreLoop;
         }
 
@@ -142,6 +144,15 @@ public final class GroupCommitWriter {
         public void acknowledgeRefusal() {
             seenRefusals++;
         }
+
+        /** Handles a write that is durable. */
+        public abstract void durable(Job job);
+
+        /** Handles a write that a full disk rejected. Later queued jobs get no outcome. */
+        public abstract void refused(WrittenLog log);
+
+        /** Handles a write that is inconsistent with the log. */
+        public abstract void invalid(Fault fault);
     }
 
     /** Receives the outcomes of writes, on the log loop. */
@@ -367,7 +378,7 @@ public final class GroupCommitWriter {
         long bytes = 0;
         blockedOnSpace = false;
         for (Job job = waiting.peek(); job != null && bytes < limit; job = waiting.peek()) {
-            if (job.seenRefusals() == job.lane().refusals) {
+            if (!everRefused || job.seenRefusals() == job.lane().refusals) {
                 try {
                     store.append(job.write());
                     unsynced.add(job);
@@ -382,10 +393,10 @@ public final class GroupCommitWriter {
                         return;
                     }
                     diskFullCause = e;
-                    job.lane().refusals++;
+                    dropLaterJobs(job.lane());
                     refused.add(new Refused(job, taken));
                 } catch (IllegalArgumentException e) { // other groups are unaffected
-                    job.lane().refusals++;
+                    dropLaterJobs(job.lane());
                     listener.invalid(job, invalid(job.write().group(), e));
                 }
             }
@@ -393,10 +404,16 @@ public final class GroupCommitWriter {
         }
     }
 
+    private void dropLaterJobs(Lane lane) {
+        everRefused = true;
+        lane.refusals++;
+    }
+
     private static long bytes(Job job) {
+        List<Entry> entries = job.write().entries();
         long bytes = 0;
-        for (Entry entry : job.write().entries()) {
-            bytes += entry.weightBytes();
+        for (int i = 0; i < entries.size(); i++) {
+            bytes += entries.get(i).weightBytes();
         }
         return bytes;
     }
@@ -423,6 +440,9 @@ public final class GroupCommitWriter {
     }
 
     private static <T> List<T> taken(List<T> from, int count) {
+        if (count == 0) {
+            return List.of();
+        }
         List<T> first = from.subList(0, count);
         List<T> taken = List.copyOf(first);
         first.clear();

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.runtime.log;
 
 import dev.lockstep.raft.core.event.Effect;
-import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.spi.MemoryBudget;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Holds messages that promise durability until all earlier writes have been synced (§3.8). Confined
@@ -26,18 +26,38 @@ public final class SyncGate {
     private final MemoryBudget.Account memory;
     private int heldMessages;
 
-    /** Writes that have not been synced, oldest first. */
-    private final ArrayDeque<PendingWrite> unsynced = new ArrayDeque<>(1);
+    /** The number of the latest write. */
+    private long submitted;
 
-    /** A write in flight and the messages that wait for it. */
-    public static final class PendingWrite {
-        public final PersistToken token;
-        private final ArrayDeque<Effect.Send> sends = new ArrayDeque<>(1);
+    /** The number of the latest write that was synced or rejected. */
+    private long completed;
 
+    /** The writes for which messages wait, oldest first. Other writes need no object. */
+    private @Nullable Held first;
+
+    private @Nullable Held last;
+
+    /** The messages that wait for one write. Usually there is only one. */
+    private static final class Held {
+        private final long write;
+        private Effect.Send newest;
+        private @Nullable ArrayDeque<Effect.Send> older;
         private int chargedBytes;
+        private @Nullable Held next;
 
-        private PendingWrite(PersistToken token) {
-            this.token = token;
+        Held(long write, Effect.Send send) {
+            this.write = write;
+            this.newest = send;
+        }
+
+        /** Adds a message, and returns the messages before it. */
+        ArrayDeque<Effect.Send> add(Effect.Send send) {
+            if (older == null) {
+                older = new ArrayDeque<>(3);
+            }
+            older.addLast(newest);
+            newest = send;
+            return older;
         }
     }
 
@@ -46,62 +66,106 @@ public final class SyncGate {
         this.memory = memory;
     }
 
-    /** Registers a write. Messages held from now on wait for it. */
-    public PendingWrite persist(PersistToken token) {
-        PendingWrite write = new PendingWrite(token);
-        unsynced.addLast(write);
-        return write;
+    /** Registers a write and returns its number. Messages held from now on wait for it. */
+    public long persist() {
+        return ++submitted;
     }
 
     /** Holds a message until all earlier writes are durable. Returns false if they already are. */
     public boolean holdsBack(Effect.Send send) {
-        if (unsynced.isEmpty()) {
+        if (completed == submitted) {
             return false;
         }
-        ArrayDeque<Effect.Send> sends = unsynced.getLast().sends;
+        long awaited = submitted;
         boolean isCharged = heldMessages >= FREE_MESSAGES;
-        if (sends.size() == MAX_HELD_MESSAGES
-                || (isCharged && !sends.isEmpty() && !memory.fits(MESSAGE_BYTES))) {
-            sends.removeFirst();
+        Held held = last;
+        if (held == null || held.write != awaited) {
+            held = append(new Held(awaited, send));
         } else {
-            heldMessages++;
-            if (isCharged) {
-                memory.charge(MESSAGE_BYTES);
-                unsynced.getLast().chargedBytes += MESSAGE_BYTES;
+            ArrayDeque<Effect.Send> older = held.add(send);
+            if (older.size() == MAX_HELD_MESSAGES || (isCharged && !memory.fits(MESSAGE_BYTES))) {
+                older.removeFirst();
+                return true;
             }
         }
-        sends.addLast(send);
+        heldMessages++;
+        if (isCharged) {
+            memory.charge(MESSAGE_BYTES);
+            held.chargedBytes += MESSAGE_BYTES;
+        }
         return true;
+    }
+
+    private Held append(Held held) {
+        if (last == null) {
+            first = held;
+        } else {
+            last.next = held;
+        }
+        last = held;
+        return held;
     }
 
     /** Drops all held messages, because their writes were rejected. */
     public void clear() {
         releaseMemory();
-        unsynced.clear();
+        first = null;
+        last = null;
         heldMessages = 0;
+        completed = submitted;
     }
 
     /** Releases the charges of all held messages, whose writes may never be reported. */
     public void releaseMemory() {
-        unsynced.forEach(this::release);
+        for (Held held = first; held != null; held = held.next) {
+            release(held);
+        }
     }
 
-    private void release(PendingWrite write) {
-        memory.release(write.chargedBytes);
-        write.chargedBytes = 0;
+    private void release(Held held) {
+        if (held.chargedBytes != 0) {
+            memory.release(held.chargedBytes);
+            held.chargedBytes = 0;
+        }
     }
 
-    /** Returns the messages released by a sync. Syncs must be reported in write order. */
-    public List<Effect.Send> open(PendingWrite done) {
-        assert unsynced.contains(done) : "syncs returned out of order";
+    /**
+     * Returns the messages released by the sync of a write, including those of earlier writes that
+     * an exception kept from being reported. Syncs must be reported in write order.
+     */
+    public List<Effect.Send> open(long write) {
+        assert write > completed && write <= submitted
+                : "write " + write + " was synced after " + completed + " of " + submitted;
+        completed = write;
+        Held held = takeUpTo(write);
+        if (held == null) {
+            return List.of();
+        }
+        if (held.older == null && (first == null || first.write > write)) {
+            return List.of(held.newest);
+        }
         List<Effect.Send> released = new ArrayList<>();
-        PendingWrite oldest;
-        do { // repeats if an exception prevented an earlier sync from being reported
-            oldest = unsynced.removeFirst();
-            released.addAll(oldest.sends);
-            heldMessages -= oldest.sends.size();
-            release(oldest);
-        } while (oldest != done);
+        for (; held != null; held = takeUpTo(write)) {
+            if (held.older != null) {
+                released.addAll(held.older);
+            }
+            released.add(held.newest);
+        }
         return released;
+    }
+
+    /** Removes the oldest held messages, unless they wait for a later write. */
+    private @Nullable Held takeUpTo(long write) {
+        Held held = first;
+        if (held == null || held.write > write) {
+            return null;
+        }
+        first = held.next;
+        if (first == null) {
+            last = null;
+        }
+        heldMessages -= held.older == null ? 1 : 1 + held.older.size();
+        release(held);
+        return held;
     }
 }

@@ -3,41 +3,42 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
+import dev.lockstep.raft.core.event.PersistToken;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.SyncGate;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import java.util.List;
 
 /**
  * Submits a replica's log writes, and releases the messages that wait for them. Confined to the
  * core loop.
  */
-final class ReplicaWrites {
+final class ReplicaWrites extends GroupCommitWriter.Lane {
     private final GroupId group;
     private final Replica replica;
     private final RaftCore core;
     private final CoreLoop host;
     private final GroupTurn turn;
-    private final GroupCommitWriter.Lane lane;
     private final SyncGate gate;
 
     /** Whether the core needs to learn of a completed sync immediately. */
     private boolean awaitsDisk = true;
 
     ReplicaWrites(GroupId group, Replica replica, RaftCore core, CoreLoop host, GroupTurn turn) {
+        super(host);
         this.group = group;
         this.replica = replica;
         this.core = core;
         this.host = host;
         this.turn = turn;
         this.gate = new SyncGate(host.shared().heldMessages());
-        this.lane = new GroupCommitWriter.Lane(host);
     }
 
     /** Submits a write. {@code sinceNanos} is the start of the drain that produced it. */
     void persist(Effect.Persist effect, long sinceNanos) {
-        SyncGate.PendingWrite pending = gate.persist(effect.token());
         ReplicaWrite write =
                 new ReplicaWrite(
                         group,
@@ -49,13 +50,7 @@ final class ReplicaWrites {
                         effect.entries());
         host.write(
                 new GroupCommitWriter.Job(
-                        write,
-                        lane,
-                        lane.seenRefusals(),
-                        sinceNanos,
-                        () -> durable(pending),
-                        log -> turn.add(() -> unwritten(log)),
-                        fault -> turn.add(() -> replica.fail(fault))));
+                        write, this, seenRefusals(), sinceNanos, gate.persist(), effect.token()));
     }
 
     /** Holds a message until all earlier writes are durable. Returns false if they already are. */
@@ -77,10 +72,14 @@ final class ReplicaWrites {
      * Sends the messages that waited for a sync. The core learns of the sync before its next event,
      * but gets a turn for it only if it is waiting for the disk.
      */
-    private void durable(SyncGate.PendingWrite done) {
+    @Override
+    public void durable(GroupCommitWriter.Job job) {
+        // The task may wait for long, so it must not keep the job's entries reachable.
+        long number = job.number();
+        PersistToken token = job.token();
         boolean awaited = awaitsDisk || turn.isDue(); // earlier tasks must run first
         if (!awaited) {
-            replica.messages.sendDurable(gate.open(done));
+            sendHeld(number);
             host.flushSoon();
         }
         turn.add(
@@ -88,19 +87,36 @@ final class ReplicaWrites {
                     @Override
                     void perform() {
                         if (awaited) {
-                            replica.messages.sendDurable(gate.open(done));
+                            sendHeld(number);
                         }
                         if (core.fault() == null) {
-                            replica.step(new Event.Persisted(done.token));
+                            replica.step(new Event.Persisted(token));
                         }
                     }
                 },
                 awaited);
     }
 
+    private void sendHeld(long write) {
+        List<Effect.Send> released = gate.open(write);
+        if (!released.isEmpty()) {
+            replica.messages.sendDurable(released);
+        }
+    }
+
+    @Override
+    public void refused(WrittenLog log) {
+        turn.add(() -> unwritten(log));
+    }
+
+    @Override
+    public void invalid(Fault fault) {
+        turn.add(() -> replica.fail(fault));
+    }
+
     /** Handles a write that was rejected by a full disk, together with all later writes. */
     private void unwritten(WrittenLog log) {
-        lane.acknowledgeRefusal();
+        acknowledgeRefusal();
         gate.clear();
         replica.step(new Event.Unwritten(log));
     }

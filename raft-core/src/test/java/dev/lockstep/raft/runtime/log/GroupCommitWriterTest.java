@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.model.ClusterId;
 import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.Entry;
@@ -70,8 +71,8 @@ class GroupCommitWriterTest {
                 List<GroupCommitWriter.Job> durable,
                 List<GroupCommitWriter.Refused> refused,
                 DiskFullException full) {
-            durable.forEach(job -> job.whenDurable().run());
-            refused.forEach(each -> each.job().whenRefused().accept(each.log()));
+            durable.forEach(job -> job.lane().durable(job));
+            refused.forEach(each -> each.job().lane().refused(each.log()));
             if (full != null) {
                 told.add("no room");
             }
@@ -79,7 +80,7 @@ class GroupCommitWriterTest {
 
         @Override
         public void invalid(GroupCommitWriter.Job job, Fault fault) {
-            job.whenInvalid().accept(fault);
+            job.lane().invalid(fault);
         }
 
         @Override
@@ -194,27 +195,39 @@ class GroupCommitWriterTest {
         public void close() {}
     }
 
-    private static GroupCommitWriter.Lane lane() {
-        return new GroupCommitWriter.Lane(RecordingTransport.host());
+    private GroupCommitWriter.Lane lane(String name) {
+        return new GroupCommitWriter.Lane(RecordingTransport.host()) {
+            @Override
+            public void durable(GroupCommitWriter.Job job) {
+                told.add(name + " durable");
+            }
+
+            @Override
+            public void refused(WrittenLog log) {
+                acknowledgeRefusal();
+                told.add(name + " refused behind " + log.lastIndex());
+            }
+
+            @Override
+            public void invalid(Fault fault) {
+                told.add(name + " stopped: " + fault.message());
+            }
+        };
     }
 
     private void add(String group) {
-        add(group, lane(), List.of());
+        add(group, lane(group), List.of());
     }
 
     private void add(String group, GroupCommitWriter.Lane lane, List<Entry> entries) {
+        add(new ReplicaWrite(GroupId.of(group), null, null, 0, entries), lane);
+    }
+
+    private void add(ReplicaWrite write, GroupCommitWriter.Lane lane) {
+        PersistToken token = new PersistToken(0, LogPosition.ZERO);
         writer.add(
                 new GroupCommitWriter.Job(
-                        new ReplicaWrite(GroupId.of(group), null, null, 0, entries),
-                        lane,
-                        lane.seenRefusals(),
-                        Clock.SYSTEM.nanoTime(),
-                        () -> told.add(group + " durable"),
-                        log -> {
-                            lane.acknowledgeRefusal();
-                            told.add(group + " refused behind " + log.lastIndex());
-                        },
-                        fault -> told.add(group + " stopped: " + fault.message())));
+                        write, lane, lane.seenRefusals(), Clock.SYSTEM.nanoTime(), 1, token));
     }
 
     @Test
@@ -245,7 +258,7 @@ class GroupCommitWriterTest {
     void excessIsAppendedDuringASyncAndDurableWithTheNext() {
         bytesPerSync = 1;
         for (String group : List.of("a", "b", "c", "d")) {
-            add(group, lane(), ENTRIES);
+            add(group, lane(group), ENTRIES);
         }
         whileSyncing = () -> told.add("sync");
         writer.flush();
@@ -277,8 +290,8 @@ class GroupCommitWriterTest {
     void rejectionIsReportedAfterEarlierWrites() {
         bytesPerSync = 1;
         failAppendOf = "b";
-        add("a", lane(), ENTRIES);
-        add("b", lane(), ENTRIES);
+        add("a", lane("a"), ENTRIES);
+        add("b", lane("b"), ENTRIES);
         writer.flush();
         logLoop.runAll();
         assertThat(told).containsExactly("a durable", "no room", "b refused behind 7", "no room");
@@ -288,8 +301,8 @@ class GroupCommitWriterTest {
     void writesAppendedDuringADiskFullSyncAreKept() {
         bytesPerSync = 1;
         failSync = new DiskFullException("no room");
-        add("a", lane(), ENTRIES);
-        add("b", lane(), ENTRIES);
+        add("a", lane("a"), ENTRIES);
+        add("b", lane("b"), ENTRIES);
         writer.flush();
         logLoop.runAll();
         assertThat(told).containsExactly("nothing written");
@@ -415,7 +428,7 @@ class GroupCommitWriterTest {
 
     @Test
     void aWriteThatDoesNotFitStopsItsReplicaAndNoOther() {
-        GroupCommitWriter.Lane lane = lane();
+        GroupCommitWriter.Lane lane = lane("a");
         unfitting = "a";
         add("a", lane, ENTRIES);
         add("b");
@@ -459,7 +472,7 @@ class GroupCommitWriterTest {
 
     @Test
     void fullDiskRejectsEntriesAndDropsTheReplicasLaterWrites() {
-        GroupCommitWriter.Lane lane = lane();
+        GroupCommitWriter.Lane lane = lane("a");
         failAppend = new DiskFullException("no room");
         add("a", lane, ENTRIES);
         add("a", lane, List.of());
@@ -494,7 +507,7 @@ class GroupCommitWriterTest {
     void writesWithoutEntriesSucceedOnAFullDisk() {
         add("b");
         failAppendOf = "a";
-        add("a", lane(), ENTRIES);
+        add("a", lane("a"), ENTRIES);
         add("c");
         writer.flush();
         logLoop.runAll();
@@ -523,22 +536,16 @@ class GroupCommitWriterTest {
     void partlyAcceptedWriteRetriesOnlyTheRemainder() {
         failAppendOf = "a";
         for (long from : new long[] {8, 7}) {
-            writer.add(
-                    new GroupCommitWriter.Job(
-                            new ReplicaWrite(GroupId.of("a"), null, null, from, List.of()),
-                            lane(),
-                            0,
-                            0,
-                            () -> told.add("cut from " + from),
-                            log -> {},
-                            fault -> {}));
+            add(
+                    new ReplicaWrite(GroupId.of("a"), null, null, from, List.of()),
+                    lane("cut from " + from));
         }
         writer.flush();
         logLoop.runAll();
         failAppendOf = "";
         logLoop.fireTimers();
         assertThat(truncations).containsExactly(8L, 0L, 7L);
-        assertThat(told).containsExactly("no room", "cut from 8", "cut from 7");
+        assertThat(told).containsExactly("no room", "cut from 8 durable", "cut from 7 durable");
     }
 
     @Test

@@ -3,9 +3,7 @@ package dev.lockstep.raft.runtime.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
-import dev.lockstep.raft.core.event.PersistToken;
 import dev.lockstep.raft.message.VoteReply;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.MemoryBudget;
@@ -23,20 +21,16 @@ class SyncGateTest {
         return new Effect.Send(candidate, new VoteReply(term, true), true);
     }
 
-    private SyncGate.PendingWrite persist(long term) {
-        return gate.persist(new PersistToken(term, LogPosition.ZERO));
-    }
-
     @Test
     void nothingWaitsWhileNothingIsBeingWritten() {
         assertThat(gate.holdsBack(vote(1))).isFalse();
-        gate.open(persist(1));
+        gate.open(gate.persist());
         assertThat(gate.holdsBack(vote(1))).isFalse();
     }
 
     @Test
     void aPromiseWaitsForTheWriteBeforeIt() {
-        SyncGate.PendingWrite write = persist(1);
+        long write = gate.persist();
         assertThat(gate.holdsBack(vote(1))).isTrue();
         assertThat(gate.open(write)).containsExactly(vote(1));
     }
@@ -44,8 +38,8 @@ class SyncGateTest {
     /** Not for the oldest under way, which doesn't hold what was promised last. */
     @Test
     void aPromiseWaitsForAllWritesBeforeIt() {
-        SyncGate.PendingWrite first = persist(1);
-        SyncGate.PendingWrite second = persist(2);
+        long first = gate.persist();
+        long second = gate.persist();
         assertThat(gate.holdsBack(vote(2))).isTrue();
         assertThat(gate.open(first)).isEmpty();
         assertThat(gate.open(second)).containsExactly(vote(2));
@@ -53,7 +47,7 @@ class SyncGateTest {
 
     @Test
     void hungDiskKeepsOnlyTheLatestMessages() {
-        SyncGate.PendingWrite write = persist(1);
+        long write = gate.persist();
         for (int term = 1; term <= SyncGate.MAX_HELD_MESSAGES + 2; term++) {
             assertThat(gate.holdsBack(vote(term))).isTrue();
         }
@@ -65,9 +59,9 @@ class SyncGateTest {
 
     @Test
     void hungDiskKeepsTheLatestMessageOfEachWriteWithinTheBudget() {
-        SyncGate.PendingWrite last = persist(0);
+        long last = gate.persist();
         for (int write = 1; write <= 100; write++) {
-            last = persist(write);
+            last = gate.persist();
             for (int i = 0; i < 200; i++) {
                 gate.holdsBack(vote(write * 1000L + i));
             }
@@ -82,9 +76,34 @@ class SyncGateTest {
 
     @Test
     void messageDoesNotWaitForLaterWrites() {
-        SyncGate.PendingWrite first = persist(1);
+        long first = gate.persist();
         assertThat(gate.holdsBack(vote(1))).isTrue();
-        persist(2);
+        gate.persist();
         assertThat(gate.open(first)).containsExactly(vote(1));
+    }
+
+    @Test
+    void rejectedWritesReleaseNoMessages() {
+        gate.persist();
+        assertThat(gate.holdsBack(vote(1))).isTrue();
+        gate.clear();
+        assertThat(gate.holdsBack(vote(2))).isFalse();
+
+        long retry = gate.persist();
+        assertThat(gate.holdsBack(vote(3))).isTrue();
+        assertThat(gate.open(retry)).containsExactly(vote(3));
+    }
+
+    @Test
+    void syncReleasesTheMessagesOfUnreportedEarlierWrites() {
+        gate.persist();
+        gate.holdsBack(vote(1));
+        long second = gate.persist();
+        gate.holdsBack(vote(2));
+        long third = gate.persist();
+        gate.holdsBack(vote(3));
+
+        assertThat(gate.open(second)).containsExactly(vote(1), vote(2));
+        assertThat(gate.open(third)).containsExactly(vote(3));
     }
 }
