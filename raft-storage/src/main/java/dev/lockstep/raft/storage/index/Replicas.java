@@ -39,6 +39,12 @@ public final class Replicas {
             new DataLoss(
                     Fault.Code.AMNESIA, "an earlier replica was removed from this host", false);
 
+    /** A power of two. */
+    private static final int RECENT_SLOTS = 4096;
+
+    /** Replicas that were appended to, by the hash of their name. Confined to the writer. */
+    private final @Nullable ReplicaLog[] recent = new ReplicaLog[RECENT_SLOTS];
+
     private final ConcurrentHashMap<Long, ReplicaLog> byKey = new ConcurrentHashMap<>();
     private final LiveBytes live;
 
@@ -97,23 +103,49 @@ public final class Replicas {
         return found;
     }
 
+    /**
+     * Like {@link #get}, but usually without computing and boxing the key. Only for the log writer
+     * thread.
+     */
+    public ReplicaLog getForAppend(GroupId group) {
+        int slot = slotOf(group);
+        ReplicaLog replica = recent[slot];
+        if (replica == null || !replica.group().equals(group)) {
+            replica = get(group);
+            recent[slot] = replica;
+        }
+        return replica;
+    }
+
+    private static int slotOf(GroupId group) {
+        // Names such as "shard-17" have hashes that are close together, so mix the bits.
+        return (group.name().hashCode() * 0x9e3779b9 >>> 16) & (RECENT_SLOTS - 1);
+    }
+
+    private void forgetRecent(@Nullable ReplicaLog replica) {
+        if (replica != null) {
+            recent[slotOf(replica.group())] = null;
+        }
+    }
+
     public @Nullable ReplicaLog find(long key) {
         return byKey.get(key);
     }
 
     public void add(ReplicaLog replica) {
-        byKey.put(replica.key(), replica);
+        forgetRecent(byKey.put(replica.key(), replica));
         lost.remove(replica.key());
         removed.remove(replica.key());
     }
 
     public void remove(ReplicaLog replica) {
-        byKey.remove(replica.key());
+        forgetRecent(byKey.remove(replica.key()));
     }
 
     /** Discards all state of the group and records its removal. */
     public void removed(long key) {
         ReplicaLog replica = byKey.remove(key);
+        forgetRecent(replica);
         if (replica != null) {
             replica.index().discard();
         }

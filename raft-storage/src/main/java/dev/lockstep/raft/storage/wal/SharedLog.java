@@ -181,7 +181,7 @@ public final class SharedLog implements LogStore {
     @Override
     public void append(ReplicaWrite write) throws IOException {
         guard.checkUsable();
-        ReplicaLog replica = replicas.get(write.group());
+        ReplicaLog replica = replicas.getForAppend(write.group());
         WriteValidator.check(replica, write);
         guard.change(() -> appender.append(replica, write));
     }
