@@ -2,11 +2,11 @@ package dev.lockstep.raft.runtime.log;
 
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Charges evictable log entries to the budget, and evicts them when it is short. Each core loop has
@@ -22,7 +22,13 @@ public final class EntryCacheLimiter {
 
     private final HostLogMemory host;
     private final Executor loop;
-    private final LinkedHashSet<Account> turns = new LinkedHashSet<>();
+
+    /**
+     * The next account to visit, in a ring of those that have had entries since their last visit.
+     */
+    private @Nullable Account hand;
+
+    private int turns;
 
     /** Written by the owning loop and read by the others. */
     private final MemoryBudget.Account charged;
@@ -46,8 +52,10 @@ public final class EntryCacheLimiter {
         private boolean used;
         private boolean closed;
 
-        /** Whether it is in {@link #turns}. Saves a lookup in each turn. */
-        private boolean isListed;
+        /** The neighbors in the ring, or null outside it. */
+        private @Nullable Account previous;
+
+        private @Nullable Account next;
 
         /**
          * Creates an account.
@@ -100,23 +108,21 @@ public final class EntryCacheLimiter {
 
     public void closed(Account account) {
         account.closed = true;
-        turns.remove(account);
+        unlist(account);
         count(account, 0);
     }
 
     /** Returns the number of replicas with cached entries. */
     int turns() {
-        return turns.size();
+        return turns;
     }
 
     private void evict() {
         // Two rounds: the first skips recently used replicas, and the second skips none.
-        int left = Math.min(2 * turns.size(), MAX_VISITS);
-        for (; left > 0 && host.mustEvict() && !turns.isEmpty(); left--) {
-            Iterator<Account> first = turns.iterator();
-            Account account = first.next();
-            first.remove();
-            account.isListed = false;
+        int left = Math.min(2 * turns, MAX_VISITS);
+        for (; left > 0 && host.mustEvict() && hand != null; left--) {
+            Account account = hand;
+            unlist(account);
             if (account.used) {
                 account.used = false;
             } else {
@@ -128,10 +134,36 @@ public final class EntryCacheLimiter {
     }
 
     private void listIfCached(Account account) {
-        if (account.bytes > 0 && !account.isListed) {
-            account.isListed = true;
-            turns.add(account);
+        if (account.bytes <= 0 || account.next != null) {
+            return;
         }
+        if (hand == null) {
+            hand = account;
+            link(account, account);
+        } else {
+            link(Objects.requireNonNull(hand.previous), account);
+            link(account, hand);
+        }
+        turns++;
+    }
+
+    private void unlist(Account account) {
+        Account next = account.next;
+        if (next == null) {
+            return;
+        }
+        link(Objects.requireNonNull(account.previous), next);
+        account.previous = null;
+        account.next = null;
+        turns--;
+        if (hand == account) {
+            hand = turns == 0 ? null : next;
+        }
+    }
+
+    private static void link(Account first, Account second) {
+        first.next = second;
+        second.previous = first;
     }
 
     private void count(Account account, long now) {

@@ -29,14 +29,19 @@ public final class GroupAccount {
     private final MemoryBudget budget;
     private final MemoryUse use;
 
-    /** Opened on use, to keep idle groups small. Guarded by {@code this}. */
-    private MemoryBudget.@Nullable Account account;
+    /** Created on use, to keep idle groups small. Most groups never hold a whole unit. */
+    private volatile @Nullable Charge charge;
 
-    private boolean closed;
-    private volatile long chargedBytes;
+    private static final class Charge {
+        /** Guarded by the {@link GroupAccount}, as is {@link #closed}. */
+        private MemoryBudget.@Nullable Account account;
 
-    /** The least that the group has held since it began to need its allowance. */
-    private volatile long shortAtBytes = NOT_SHORT;
+        private boolean closed;
+        private volatile long bytes;
+
+        /** The least that the group has held since it began to need its allowance. */
+        private volatile long shortAtBytes = NOT_SHORT;
+    }
 
     public GroupAccount(MemoryBudget budget, MemoryUse use) {
         this.budget = budget;
@@ -54,7 +59,8 @@ public final class GroupAccount {
     }
 
     public long chargedBytes() {
-        return chargedBytes;
+        Charge current = charge;
+        return current == null ? 0 : current.bytes;
     }
 
     /** Returns whether all groups together hold so much that releases should not be deferred. */
@@ -69,8 +75,9 @@ public final class GroupAccount {
                 heldBytes < UNIT_BYTES
                         ? total < UNIT_BYTES || budget.freeBytes(use) > 0
                         : total <= limitBytes(total);
-        if (allowed && shortAtBytes != NOT_SHORT) {
-            shortAtBytes = NOT_SHORT;
+        Charge current = charge;
+        if (allowed && current != null && current.shortAtBytes != NOT_SHORT) {
+            current.shortAtBytes = NOT_SHORT;
         }
         return allowed;
     }
@@ -89,32 +96,43 @@ public final class GroupAccount {
         if (allows(heldBytes, moreBytes)) {
             return true;
         }
-        long least = Math.min(shortAtBytes, heldBytes);
-        shortAtBytes = least;
+        Charge current = openCharge();
+        long least = Math.min(current.shortAtBytes, heldBytes);
+        current.shortAtBytes = least;
         return heldBytes + moreBytes <= least + budget.limitBytes() / ESSENTIAL_DIVISOR
                 && budget.usedBytes() < budget.limitBytes() + 2 * headroomBytes(budget);
     }
 
     /** Records what the group holds now. Callers on different threads must agree on an order. */
     public void set(long heldBytes) {
-        if (wholeUnits(heldBytes) != chargedBytes) {
+        if (wholeUnits(heldBytes) != chargedBytes()) {
             charge(wholeUnits(heldBytes));
         }
     }
 
     private synchronized void charge(long bytes) {
-        if (!closed) {
-            if (account == null) {
-                account = budget.account(use);
+        Charge current = openCharge();
+        if (!current.closed) {
+            if (current.account == null) {
+                current.account = budget.account(use);
             }
-            chargedBytes = bytes;
-            account.set(bytes);
+            current.bytes = bytes;
+            current.account.set(bytes);
         }
+    }
+
+    private synchronized Charge openCharge() {
+        Charge current = charge;
+        if (current == null) {
+            current = new Charge();
+            charge = current;
+        }
+        return current;
     }
 
     /** Releases everything. Later calls charge nothing. */
     public synchronized void close() {
         set(0);
-        closed = true;
+        openCharge().closed = true;
     }
 }
