@@ -5,7 +5,6 @@ import dev.lockstep.raft.spi.MemoryUse;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,9 +44,7 @@ public final class EntryCacheLimiter {
     }
 
     /** One replica's memory use. */
-    public static final class Account {
-        private final LongSupplier cachedBytes;
-        private final Runnable freeMemory;
+    public abstract static class Account {
         private long bytes;
         private boolean used;
         private boolean closed;
@@ -57,16 +54,11 @@ public final class EntryCacheLimiter {
 
         private @Nullable Account next;
 
-        /**
-         * Creates an account.
-         *
-         * @param cachedBytes supplies the current size of the evictable entries
-         * @param freeMemory drops the evictable entries
-         */
-        public Account(LongSupplier cachedBytes, Runnable freeMemory) {
-            this.cachedBytes = cachedBytes;
-            this.freeMemory = freeMemory;
-        }
+        /** Returns the current size of the evictable entries. */
+        protected abstract long cachedBytes();
+
+        /** Drops the evictable entries. */
+        protected abstract void freeMemory();
     }
 
     /** Marks a replica as recently used, updates its size, and evicts if necessary. */
@@ -75,7 +67,7 @@ public final class EntryCacheLimiter {
             return; // closed during this batch
         }
         account.used = true;
-        count(account, account.cachedBytes.getAsLong());
+        count(account, account.cachedBytes());
         listIfCached(account);
         if (host.mustEvict()) {
             evict();
@@ -126,8 +118,8 @@ public final class EntryCacheLimiter {
             if (account.used) {
                 account.used = false;
             } else {
-                account.freeMemory.run();
-                count(account, account.cachedBytes.getAsLong());
+                account.freeMemory();
+                count(account, account.cachedBytes());
             }
             listIfCached(account);
         }

@@ -13,13 +13,12 @@ import org.jspecify.annotations.Nullable;
  * Charges a replica's entries to the host's budget once per turn: those that cannot be evicted,
  * those that can, and those that the state machine has been given. Confined to the core loop.
  */
-final class ReplicaMemory {
+final class ReplicaMemory extends EntryCacheLimiter.Account {
     private final RaftCore core;
     private final CoreLoop host;
     private final GroupTurn turn;
     private final GroupAccount pinned;
     private final GroupAccount applying;
-    private final EntryCacheLimiter.Account cached;
 
     /** This replica's part of the host's total for followers. */
     private long followerBytes;
@@ -35,9 +34,6 @@ final class ReplicaMemory {
         this.turn = turn;
         this.pinned = new GroupAccount(host.budget(), MemoryUse.LOG);
         this.applying = new GroupAccount(host.budget(), MemoryUse.APPLY);
-        this.cached =
-                new EntryCacheLimiter.Account(
-                        () -> core.logHeapBytes() - core.pinnedBytes(), core::freeMemory);
         host.logMemory().addReplicas(1);
     }
 
@@ -79,12 +75,22 @@ final class ReplicaMemory {
         core.limitApplyingBytes(nextEntry == null ? limit : Math.max(limit, nextEntry.bytes()));
     }
 
+    @Override
+    protected long cachedBytes() {
+        return core.logHeapBytes() - core.pinnedBytes();
+    }
+
+    @Override
+    protected void freeMemory() {
+        core.freeMemory();
+    }
+
     void endOfTurn() {
         if (closed) {
             return;
         }
         chargeEntries();
-        host.cache().used(cached);
+        host.cache().used(this);
         long blocked = core.blockedApplyBytes();
         if (nextEntry != null
                 && (blocked == 0 || nextEntry.bytes() > 0 && nextEntry.bytes() < blocked)) {
@@ -122,6 +128,6 @@ final class ReplicaMemory {
         pinned.close();
         applying.close();
         countAsFollower(0);
-        host.cache().closed(cached);
+        host.cache().closed(this);
     }
 }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
 class EntryCacheLimiterTest {
@@ -17,7 +18,7 @@ class EntryCacheLimiterTest {
     /** Forgets all but what is under way. */
     private final class Holder {
         private final EntryCacheLimiter.Account account =
-                new EntryCacheLimiter.Account(() -> this.bytes, () -> this.bytes = this.underWay);
+                account(() -> this.bytes, () -> this.bytes = this.underWay);
         private long bytes;
         private long underWay;
 
@@ -33,6 +34,20 @@ class EntryCacheLimiterTest {
 
     private List<Long> held() {
         return holders.stream().map(holder -> holder.bytes).toList();
+    }
+
+    private static EntryCacheLimiter.Account account(LongSupplier cached, Runnable free) {
+        return new EntryCacheLimiter.Account() {
+            @Override
+            protected long cachedBytes() {
+                return cached.getAsLong();
+            }
+
+            @Override
+            protected void freeMemory() {
+                free.run();
+            }
+        };
     }
 
     @Test
@@ -96,7 +111,7 @@ class EntryCacheLimiterTest {
         Holder quiet = new Holder();
         quiet.holds(90);
         EntryCacheLimiter other = new EntryCacheLimiter(host, Runnable::run);
-        other.used(new EntryCacheLimiter.Account(() -> 20, () -> {}));
+        other.used(account(() -> 20, () -> {}));
         assertThat(held()).containsExactly(0L);
     }
 
@@ -104,7 +119,7 @@ class EntryCacheLimiterTest {
     void evictionRequestsAreCoalesced() {
         List<Runnable> asked = new ArrayList<>();
         EntryCacheLimiter stuck = new EntryCacheLimiter(host, asked::add);
-        stuck.used(new EntryCacheLimiter.Account(() -> 90, () -> {}));
+        stuck.used(account(() -> 90, () -> {}));
         Holder busy = new Holder();
         busy.underWay = 20;
         busy.holds(20);
@@ -121,7 +136,7 @@ class EntryCacheLimiterTest {
         Holder quiet = new Holder();
         quiet.holds(30);
         EntryCacheLimiter busy = new EntryCacheLimiter(host, Runnable::run);
-        busy.used(new EntryCacheLimiter.Account(() -> 90, () -> {}));
+        busy.used(account(() -> 90, () -> {}));
         assertThat(held()).containsExactly(0L);
     }
 
