@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.message.ForwardProposal;
 import java.util.LinkedHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The highest position of each sender's {@linkplain ForwardProposal stream} that a leader has
@@ -15,41 +16,43 @@ import java.util.LinkedHashMap;
 final class AppendedStreams {
     static final int MAX_STREAMS = 4096;
 
-    private static final class Stream {
-        long position;
-    }
-
-    /** Least recently used first. */
-    private final LinkedHashMap<Long, Stream> streams = new LinkedHashMap<>(2, 0.75f, true);
+    /** The positions of all but the current stream, least recently used first, or null. */
+    private @Nullable LinkedHashMap<Long, Long> others;
 
     private long term;
 
     // Commands come in runs from one sender, which this spares the lookup.
     private long currentId;
-    private Stream current = new Stream();
+    private long currentPosition;
 
     /** Returns the highest position appended in the term, or 0. */
     long position(long stream, long inTerm) {
-        return find(stream, inTerm).position;
+        select(stream, inTerm);
+        return currentPosition;
     }
 
     void appended(long stream, long position, long inTerm) {
-        Stream found = find(stream, inTerm);
-        found.position = Math.max(found.position, position);
+        select(stream, inTerm);
+        currentPosition = Math.max(currentPosition, position);
     }
 
-    private Stream find(long id, long inTerm) {
+    private void select(long id, long inTerm) {
         if (inTerm != term) {
             term = inTerm;
-            streams.clear();
-        } else if (id == currentId) {
-            return current;
+            others = null;
+            currentId = id;
+            currentPosition = 0;
+        } else if (id != currentId) {
+            if (others == null) {
+                others = new LinkedHashMap<>(2);
+            }
+            Long known = others.remove(id);
+            others.put(currentId, currentPosition);
+            if (others.size() >= MAX_STREAMS) {
+                others.remove(others.keySet().iterator().next());
+            }
+            currentId = id;
+            currentPosition = known == null ? 0 : known;
         }
-        currentId = id;
-        current = streams.computeIfAbsent(id, absent -> new Stream());
-        if (streams.size() > MAX_STREAMS) {
-            streams.remove(streams.keySet().iterator().next());
-        }
-        return current;
     }
 }

@@ -1,16 +1,18 @@
 package dev.lockstep.raft.runtime.apply;
 
+import static java.util.Objects.requireNonNull;
+
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
-import dev.lockstep.raft.runtime.log.GroupAccount;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Queues the forwarded proposals that a leader has not appended yet. A follower resends a session's
@@ -21,9 +23,12 @@ final class HeldForwards {
     /** The heap that a held message needs beyond its weight. */
     private static final int EXTRA_HEAP_BYTES = 192;
 
-    private final GroupAccount account;
-    private final ArrayDeque<Held> queue = new ArrayDeque<>(1);
-    private final Map<Key, Held> retryable = new HashMap<>();
+    private final ProposalMemory memory;
+
+    // Both are null while nothing is held, to keep idle groups small.
+    private @Nullable ArrayDeque<Held> queue;
+    private @Nullable Map<Key, Held> retryable;
+
     private long bytes;
 
     /** A proposal. Its {@code after} is the lowest that any of its attempts has named. */
@@ -46,11 +51,15 @@ final class HeldForwards {
 
     private record Key(ReplicaId from, EntryKind kind, Payload payload, long position) {}
 
-    HeldForwards(GroupAccount account) {
-        this.account = account;
+    HeldForwards(ProposalMemory memory) {
+        this.memory = memory;
     }
 
     void add(ReplicaId from, ForwardProposal message, long deadlineNanos) {
+        if (queue == null || retryable == null) {
+            queue = new ArrayDeque<>();
+            retryable = new HashMap<>();
+        }
         boolean inSession = message.kind() != EntryKind.COMMAND;
         Held held =
                 new Held(from, message, deadlineNanos, inSession ? new ArrayList<>() : List.of());
@@ -58,7 +67,7 @@ final class HeldForwards {
         if (first == null) {
             queue.addLast(held);
             bytes += weightOf(held);
-            account.set(heapBytes());
+            memory.held().set(heapBytes());
         } else {
             first.retryIds.add(message.id());
             first.after = Math.min(first.after, message.after());
@@ -66,38 +75,42 @@ final class HeldForwards {
     }
 
     Held removeFirst() {
-        return removed(queue.removeFirst());
+        return removed(requireNonNull(queue).removeFirst());
     }
 
     Held removeLast() {
-        return removed(queue.removeLast());
+        return removed(requireNonNull(queue).removeLast());
     }
 
     private Held removed(Held held) {
         bytes -= weightOf(held);
-        account.set(heapBytes());
+        memory.held().set(heapBytes());
         if (held.message.kind() != EntryKind.COMMAND) {
-            retryable.remove(keyOf(held));
+            requireNonNull(retryable).remove(keyOf(held));
+        }
+        if (size() == 0) {
+            queue = null;
+            retryable = null;
         }
         return held;
     }
 
     EntryKind firstKind() {
-        return queue.getFirst().message.kind();
+        return requireNonNull(queue).getFirst().message.kind();
     }
 
     /** Returns the first proposal's deadline, or {@code Long.MAX_VALUE}. */
     long firstDeadlineNanos() {
-        return queue.isEmpty() ? Long.MAX_VALUE : queue.getFirst().deadlineNanos;
+        return queue == null ? Long.MAX_VALUE : queue.getFirst().deadlineNanos;
     }
 
     /** Returns the last proposal's deadline, or {@code Long.MIN_VALUE}. */
     long lastDeadlineNanos() {
-        return queue.isEmpty() ? Long.MIN_VALUE : queue.getLast().deadlineNanos;
+        return queue == null ? Long.MIN_VALUE : queue.getLast().deadlineNanos;
     }
 
     int size() {
-        return queue.size();
+        return queue == null ? 0 : queue.size();
     }
 
     long bytes() {
@@ -105,7 +118,7 @@ final class HeldForwards {
     }
 
     long heapBytes() {
-        return bytes + (long) queue.size() * EXTRA_HEAP_BYTES;
+        return bytes + (long) size() * EXTRA_HEAP_BYTES;
     }
 
     private static Key keyOf(Held held) {

@@ -59,7 +59,10 @@ public final class ProposalGate {
     private RaftOptions options;
     private long timeoutNanos;
     private final ApplyLoad load;
-    private final ApplyWindow window;
+
+    /** Null until this replica has led. */
+    private @Nullable ApplyWindow window;
+
     private final Proposals local;
     private final ProposalMemory memory;
     private final HeldForwards forwards;
@@ -96,11 +99,11 @@ public final class ProposalGate {
         this.core = core;
         this.validator = validator;
         this.memory = memory;
-        this.forwards = new HeldForwards(memory.held());
+        this.forwards = new HeldForwards(memory);
         this.options = options;
         this.timeoutNanos = options.proposalTimeout().toNanos();
         this.load = load;
-        this.window = new ApplyWindow(load, options.proposalTimeout());
+
         this.local = local;
         this.step = step;
         this.replies = replies;
@@ -139,10 +142,12 @@ public final class ProposalGate {
     /** Follows the core's progress and role. Called in every turn, before {@link #offer}. */
     public void update(long nowNanos) {
         if (leads()) {
-            window.update(core.commitIndex(), core.appliedIndex(), nowNanos);
+            window().update(core.commitIndex(), core.appliedIndex(), nowNanos);
             rejectNearDeadline(nowNanos);
         } else {
-            window.abandonRound();
+            if (window != null) {
+                window.abandonRound();
+            }
             release(nowNanos);
         }
     }
@@ -188,7 +193,7 @@ public final class ProposalGate {
             rejectNearDeadline(nowNanos);
         }
         if (unapplied() > 0) {
-            window.startRound(core.lastIndex(), nowNanos);
+            window().startRound(core.lastIndex(), nowNanos);
         }
         rejectExcess(nowNanos);
         if (held() > 0) {
@@ -200,7 +205,11 @@ public final class ProposalGate {
 
     private void forward(long nowNanos) {
         if (resultBytes() == 0) {
-            local.offerAll(propose);
+            if (core.role() == Role.FOLLOWER) {
+                local.offerForForwarding(propose);
+            } else {
+                local.offerAll(propose);
+            }
             return;
         }
         local.prepareOffers();
@@ -278,11 +287,11 @@ public final class ProposalGate {
     private boolean mayAppend(EntryKind kind, long deadlineNanos, long nowNanos) {
         long unapplied = unapplied();
         long waitNanos =
-                window.replicationNanos() + (unapplied + 1) * window.commandNanos(nowNanos);
+                window().replicationNanos() + (unapplied + 1) * window().commandNanos(nowNanos);
         // An idle state machine always gets a command, or a high estimate could never fall.
         return (kind == EntryKind.SESSION
                         || kind == EntryKind.SESSION_QUOTA
-                        || (window.isOpen(unapplied)
+                        || (window().isOpen(unapplied)
                                 && memory.mayAwaitResult(unapplied, resultBytes())))
                 && (unapplied == 0 || waitNanos + waitNanos / 4 < deadlineNanos - nowNanos);
     }
@@ -424,6 +433,13 @@ public final class ProposalGate {
         return appended;
     }
 
+    private ApplyWindow window() {
+        if (window == null) {
+            window = new ApplyWindow(load, options.proposalTimeout());
+        }
+        return window;
+    }
+
     private boolean leads() {
         return core.appendsProposals();
     }
@@ -461,6 +477,8 @@ public final class ProposalGate {
     public void changeOptions(RaftOptions next) {
         options = next;
         timeoutNanos = next.proposalTimeout().toNanos();
-        window.changeTimeout(timeoutNanos);
+        if (window != null) {
+            window.changeTimeout(timeoutNanos);
+        }
     }
 }

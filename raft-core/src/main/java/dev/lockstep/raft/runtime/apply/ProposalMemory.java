@@ -10,6 +10,7 @@ import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ResultAccount;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a leader has the memory to hold or append a proposal. Confined to the core loop.
@@ -18,7 +19,8 @@ public final class ProposalMemory {
     private final RaftCore core;
     private final ProposalValidator validator;
     private final GroupAccount log;
-    private final GroupAccount held;
+    private final MemoryBudget budget;
+    private @Nullable GroupAccount held;
     private final long resultWindowBytes;
 
     /**
@@ -32,7 +34,7 @@ public final class ProposalMemory {
         this.validator = validator;
         this.log = log;
         this.resultWindowBytes = ResultAccount.windowBytes(budget);
-        this.held = new GroupAccount(budget, MemoryUse.REQUESTS);
+        this.budget = budget;
     }
 
     boolean mayAppend(EntryKind kind, Payload payload) {
@@ -40,7 +42,7 @@ public final class ProposalMemory {
     }
 
     boolean mayHold(long heldBytes, EntryKind kind, Payload payload) {
-        return allows(held, heldBytes, kind, payload);
+        return allows(held(), heldBytes, kind, payload);
     }
 
     /** Returns whether a further result of the expected size may be under way. */
@@ -60,6 +62,9 @@ public final class ProposalMemory {
 
     /** Returns the account of the forwarded proposals that are held. */
     GroupAccount held() {
+        if (held == null) {
+            held = new GroupAccount(budget, MemoryUse.REQUESTS);
+        }
         return held;
     }
 

@@ -31,6 +31,11 @@ public final class CallbackBacklog {
         this.budget = budget;
     }
 
+    /** Like {@link #add}, for a task that runs several callbacks. */
+    Runnable addBatch(Runnable callbacks, int count) {
+        return add(callbacks, (int) Math.min(1 << 30, (count - 1L) * OVERHEAD_BYTES));
+    }
+
     /** Counts a callback, and returns the task to queue in its place. */
     Runnable add(Runnable callback, int resultBytes) {
         int bytes = unchargedBytes + OVERHEAD_BYTES + resultBytes;

@@ -4,6 +4,7 @@ import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Callbacks implements Executor {
     private final Executor completionLoop;
+    private final ObjIntConsumer<Runnable> resultBatches;
     private final FailStop failStop;
     private final HostResults results;
     private final CallbackBacklog backlog;
@@ -46,6 +48,10 @@ public final class Callbacks implements Executor {
         this.failStop = failStop;
         this.completionLoop =
                 task -> completionLoop.execute(backlog.add(() -> runOnCompletionLoop(task), 0));
+        this.resultBatches =
+                (task, count) ->
+                        completionLoop.execute(
+                                backlog.addBatch(() -> runOnCompletionLoop(task), count));
         this.application = application;
     }
 
@@ -73,6 +79,11 @@ public final class Callbacks implements Executor {
 
     public Executor completionLoop() {
         return completionLoop;
+    }
+
+    /** Returns the completion loop, for a task that delivers the given number of results. */
+    public ObjIntConsumer<Runnable> resultBatches() {
+        return resultBatches;
     }
 
     public boolean inCompletionLoop() {

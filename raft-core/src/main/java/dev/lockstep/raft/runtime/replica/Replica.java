@@ -459,6 +459,7 @@ public final class Replica implements SnapshotOwner {
 
     /** Offers pending requests to the core and runs the resulting effects. */
     void drain() {
+        proposals.deliverResults();
         if (closed) {
             return;
         }

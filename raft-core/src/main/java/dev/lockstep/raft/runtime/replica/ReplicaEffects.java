@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Lease;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.ReplicaId;
@@ -105,14 +106,19 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void forward(Effect.Forward effect) {
-        boolean sent =
-                !replica.proposals.wouldOvertake()
-                        && replica.messages.send(
-                                effect.leader(), replica.proposals.inStream(effect.message()));
+        Proposals proposals = replica.proposals;
+        long term = ((ForwardProposal) effect.message()).term();
+        long now = replica.host.clock().nanoTime();
+        boolean sent;
+        do {
+            sent =
+                    !proposals.wouldOvertake()
+                            && replica.messages.send(effect.leader(), proposals.nextForward(term));
+            proposals.forwarded(effect.leader(), sent, now);
+        } while (sent && proposals.offerNextForward());
         if (!sent) {
             retryLater();
         }
-        replica.proposals.forwarded(effect.leader(), sent, replica.host.clock().nanoTime());
     }
 
     @Override

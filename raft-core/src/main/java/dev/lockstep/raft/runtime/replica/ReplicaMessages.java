@@ -129,6 +129,7 @@ final class ReplicaMessages {
                 && replica.gate.intercept(from, forward, replica.host.clock().nanoTime())) {
             replica.turn.schedule();
         } else if (message instanceof ProposalReply reply
+                && !replica.proposals.awaitsReply(reply.id())
                 && (replica.admin.replied(from, reply) || replica.copies.replied(reply))) {
             replica.turn.schedule();
         } else if (message instanceof ProposalReply reply) {
@@ -137,7 +138,7 @@ final class ReplicaMessages {
                 replica.handle.admission().refusedByLeader(Proposals.hintOf(reply), now);
             }
             if (replica.proposals.replied(
-                    from, reply, replica.handle.callbacks().completionLoop()::execute, now)) {
+                    from, reply, replica.handle.callbacks().resultBatches(), now)) {
                 // Back off, or the proposal would bounce until a new leader is known.
                 replica.effects.retryLater();
             }

@@ -7,7 +7,10 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.HostResults;
+import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.request.ReplyCompletion;
 import dev.lockstep.raft.runtime.request.ReplyCompletion.Reply;
 import dev.lockstep.raft.spi.EventLoop;
@@ -15,13 +18,17 @@ import dev.lockstep.raft.spi.MemoryUse;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Sends replies to requests that other replicas forwarded. A command without a session is never
@@ -42,6 +49,11 @@ final class ReplySender {
     /** Bounds the memory for urgent requests that get no reply. */
     private static final int MAX_URGENT = 4096;
 
+    private static final Logger LOG = Loggers.of(ReplySender.class);
+
+    private static final AtomicReferenceFieldUpdater<ReplySender, Posted> POSTED =
+            AtomicReferenceFieldUpdater.newUpdater(ReplySender.class, Posted.class, "posted");
+
     private final CoreLoop host;
     private final HostResults results;
     private final GroupTurn turn;
@@ -50,12 +62,48 @@ final class ReplySender {
     private final BiPredicate<ReplicaId, Message> network;
 
     /** Replies that the transport rejected, urgent and then oldest first. No queue is empty. */
-    private final Map<ReplicaId, ArrayDeque<Unsent>> unsent = new HashMap<>();
+    private Map<ReplicaId, ArrayDeque<Unsent>> unsent = Collections.emptyMap();
 
     /** The urgent requests that await a reply, oldest first. Null until there has been one. */
     private @Nullable Set<Ticket> urgent;
 
+    /** The replies that wait for the core loop, newest first. Any thread adds to them. */
+    private volatile @Nullable Posted posted;
+
+    /** The latest requester. Requests come in runs from one replica, which share this. */
+    private @Nullable Requester latest;
+
     private boolean closed;
+
+    private final class Requester implements Consumer<Reply> {
+        final ReplicaId replica;
+        final ResultAccount account;
+
+        Requester(ReplicaId replica) {
+            this.replica = replica;
+            this.account = results.of(replica.node());
+        }
+
+        @Override
+        public void accept(Reply reply) {
+            post(new Posted(this, reply));
+        }
+    }
+
+    private static final class Posted {
+        final Requester to;
+        final Reply reply;
+        @Nullable Posted next;
+
+        Posted(Requester to, Reply reply) {
+            this.to = to;
+            this.reply = reply;
+        }
+
+        boolean isLarge() {
+            return reply.result().size() > ResultAccount.SMALL_BYTES;
+        }
+    }
 
     private record Unsent(Reply reply, long untilNanos) {
         long bytes() {
@@ -88,8 +136,10 @@ final class ReplySender {
      * Returns a completion, usable on any thread, that replies to the request with the given ID.
      */
     ReplyCompletion to(ReplicaId requester, long id) {
-        ResultAccount account = results.of(requester.node());
-        return new ReplyCompletion(id, account, reply -> post(requester, reply));
+        if (latest == null || !latest.replica.equals(requester)) {
+            latest = new Requester(requester);
+        }
+        return new ReplyCompletion(id, latest.account, latest);
     }
 
     /** Lets the reply to a request pass the queued ones. */
@@ -102,34 +152,58 @@ final class ReplySender {
         }
     }
 
-    private void post(ReplicaId to, Reply reply) {
-        int bytes = reply.result().size();
-        if (bytes <= ResultAccount.SMALL_BYTES) {
-            turn.post(() -> send(to, reply));
-            return;
+    /** Queues a reply. Only the first of a batch posts a task to the core loop. Thread-safe. */
+    private void post(Posted added) {
+        if (added.isLarge()) {
+            added.to.account.charge(added.reply.result().size());
         }
-        ResultAccount account = results.of(to.node());
-        account.charge(bytes);
-        turn.post(
-                () -> {
-                    try {
-                        send(to, reply);
-                    } finally {
-                        account.release(bytes);
-                    }
-                });
+        Posted newest;
+        do {
+            newest = posted;
+            added.next = newest;
+        } while (!POSTED.compareAndSet(this, newest, added));
+        if (newest == null) {
+            turn.post(this::sendPosted);
+        }
+    }
+
+    private void sendPosted() {
+        Posted oldest = null;
+        for (Posted each = POSTED.getAndSet(this, null); each != null; ) {
+            Posted older = each.next;
+            each.next = oldest;
+            oldest = each;
+            each = older;
+        }
+        for (Posted each = oldest; each != null; each = each.next) {
+            try {
+                send(each.to.replica, each.reply);
+            } catch (Throwable e) { // the other replies must still be sent
+                JvmErrors.rethrow(e);
+                Throwables.log(
+                        LOG, "Sending a reply to {} failed; this is a bug", each.to.replica, e);
+            } finally {
+                if (each.isLarge()) {
+                    each.to.account.release(each.reply.result().size());
+                }
+            }
+        }
     }
 
     private void send(ReplicaId to, Reply reply) {
         boolean isUrgent =
                 urgent != null && !urgent.isEmpty() && urgent.remove(new Ticket(to, reply.id()));
-        boolean waits = (!isUrgent && unsent.containsKey(to)) || !trySend(to, reply);
+        boolean waits =
+                (!isUrgent && !unsent.isEmpty() && unsent.containsKey(to)) || !trySend(to, reply);
         if (waits && !closed && mayKeep(to, reply)) {
             Unsent kept =
                     new Unsent(
                             limitSize(reply),
                             host.clock().nanoTime() + options.proposalTimeout().toNanos());
             boolean isFirst = unsent.isEmpty();
+            if (isFirst) {
+                unsent = new HashMap<>();
+            }
             ArrayDeque<Unsent> queue = unsent.computeIfAbsent(to, other -> new ArrayDeque<>());
             if (isUrgent) {
                 queue.addFirst(kept);
@@ -228,7 +302,7 @@ final class ReplySender {
                 (to, queue) ->
                         results.of(to.node())
                                 .release(queue.stream().mapToLong(Unsent::bytes).sum()));
-        unsent.clear();
+        unsent = Collections.emptyMap();
     }
 
     void changeOptions(RaftOptions next) {

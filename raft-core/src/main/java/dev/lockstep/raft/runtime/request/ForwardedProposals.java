@@ -1,10 +1,10 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.request.AwaitedAttempts.Attempt;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.function.Consumer;
@@ -19,32 +19,27 @@ final class ForwardedProposals {
     private static final int MAX_DOUBLINGS = 3;
 
     private final long timeoutNanos;
-    private final Map<Long, Forwarded> awaited = new HashMap<>();
+    private final AwaitedAttempts awaited = new AwaitedAttempts();
 
-    /** Retried proposals, by the IDs of their earlier attempts. */
-    private final Map<Long, Proposal> earlier = new HashMap<>();
+    /** Retried proposals, by the IDs of their earlier attempts. Null if there are none. */
+    private @Nullable Map<Long, Proposal> earlier;
 
-    /** Deadlines of attempts that are retryable or were sent to a former leader, earliest first. */
-    private final PriorityQueue<ReplyDeadline> deadlines =
-            new PriorityQueue<>(1, Comparator.comparingLong(ReplyDeadline::untilNanos));
+    /**
+     * Deadlines of attempts that are retryable or were sent to a former leader, earliest first.
+     * Most attempts are answered in time, so their initial deadlines enter this queue only once the
+     * earliest of them has passed. Null if there are none.
+     */
+    private @Nullable PriorityQueue<ReplyDeadline> deadlines;
+
+    /** A lower bound on the initial deadlines that are not queued, or {@code Long.MAX_VALUE}. */
+    private long unqueuedNanos = Long.MAX_VALUE;
 
     private long term;
 
     /** The earliest reply deadline, or {@code Long.MAX_VALUE}. */
     private long replyDeadlineNanos = Long.MAX_VALUE;
 
-    /**
-     * One attempt.
-     *
-     * @param term the term in which it was sent; the same leader in a later term may have restarted
-     */
-    record Forwarded(long id, ReplicaId leader, long term, Proposal proposal) {
-        boolean isFor(@Nullable ReplicaId present, long presentTerm) {
-            return leader.equals(present) && term == presentTerm;
-        }
-    }
-
-    private record ReplyDeadline(long untilNanos, Forwarded sent) {}
+    private record ReplyDeadline(long untilNanos, Attempt sent) {}
 
     /** Creates a tracker with an initial reply timeout, which backs off on retries. */
     ForwardedProposals(Duration timeout) {
@@ -52,40 +47,49 @@ final class ForwardedProposals {
     }
 
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
-        Forwarded sent = new Forwarded(proposal.id, leader, term, proposal);
-        awaited.put(sent.id(), sent);
+        Attempt sent = new Attempt(leader, term, proposal);
+        awaited.add(sent);
         if (proposal.retryable) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
-            await(sent, nowNanos + (timeoutNanos << doublings));
+            sent.unqueuedNanos = nowNanos + (timeoutNanos << doublings);
+            unqueuedNanos = Math.min(unqueuedNanos, sent.unqueuedNanos);
+            replyDeadlineNanos = Math.min(replyDeadlineNanos, unqueuedNanos);
         }
     }
 
-    private void await(Forwarded sent, long untilNanos) {
+    private void await(Attempt sent, long untilNanos) {
+        if (deadlines == null) {
+            deadlines = new PriorityQueue<>(Comparator.comparingLong(ReplyDeadline::untilNanos));
+        }
         deadlines.add(new ReplyDeadline(untilNanos, sent));
         replyDeadlineNanos = Math.min(replyDeadlineNanos, untilNanos);
     }
 
     /** Removes and returns the proposal whose latest attempt the reply matches, or returns null. */
     @Nullable Proposal answered(ReplicaId from, long id) {
-        Forwarded sent = awaited.get(id);
-        if (sent == null || !sent.leader().equals(from)) {
+        Attempt sent = awaited.get(id);
+        if (sent == null || !sent.leader.equals(from)) {
             return null;
         }
         awaited.remove(id);
-        return sent.proposal();
+        return sent.proposal;
     }
 
     /** Stops waiting for the reply to the latest attempt. Returns false if none was awaited. */
     boolean withdraw(Proposal proposal) {
-        return awaited.remove(proposal.id) != null;
+        return awaited.remove(proposal.id);
     }
 
     /** Brings the reply deadline of the latest attempt forward, if a reply is awaited. */
     void awaitOnlyUntil(Proposal proposal, long untilNanos) {
-        Forwarded sent = awaited.get(proposal.id);
+        Attempt sent = awaited.get(proposal.id);
         if (sent != null) {
             await(sent, untilNanos);
         }
+    }
+
+    boolean awaits(long id) {
+        return awaited.get(id) != null;
     }
 
     int size() {
@@ -93,36 +97,45 @@ final class ForwardedProposals {
     }
 
     boolean isEmpty() {
-        return awaited.isEmpty();
+        return awaited.size() == 0;
     }
 
     /** Returns whether an attempt that awaits a reply satisfies the predicate. */
-    boolean awaits(Predicate<Forwarded> predicate) {
-        return awaited.values().stream().anyMatch(predicate);
+    boolean awaits(Predicate<Attempt> predicate) {
+        return awaited.toList().stream().anyMatch(predicate);
     }
 
     /** Returns the highest sequence number of an ordered proposal that awaits a reply, or 0. */
     long lastSequence() {
-        return awaited.values().stream()
-                .filter(sent -> !sent.proposal().isUrgent())
-                .mapToLong(sent -> sent.proposal().sequence)
+        return awaited.toList().stream()
+                .filter(sent -> !sent.proposal.isUrgent())
+                .mapToLong(sent -> sent.proposal.sequence)
                 .max()
                 .orElse(0);
     }
 
     /** Returns the proposal that used this ID for an earlier attempt, or null. */
     @Nullable Proposal triedAs(long id) {
-        return earlier.get(id);
+        return earlier == null ? null : earlier.get(id);
     }
 
     /** Records that an earlier attempt had no effect. If none had, the proposal can be rejected. */
     void rejected(Proposal proposal, long id) {
-        earlier.remove(id);
-        proposal.retried = proposal.earlierIds().stream().anyMatch(earlier::containsKey);
+        forgetEarlier(id);
+        proposal.retried = proposal.earlierIds().stream().anyMatch(each -> triedAs(each) != null);
+    }
+
+    private void forgetEarlier(long id) {
+        if (earlier != null && earlier.remove(id) != null && earlier.isEmpty()) {
+            earlier = null;
+        }
     }
 
     /** Starts another attempt, while still accepting a reply to the previous one. */
     void retry(Proposal proposal, long nextId) {
+        if (earlier == null) {
+            earlier = new HashMap<>();
+        }
         earlier.put(proposal.id, proposal);
         proposal.nextId(nextId);
     }
@@ -131,16 +144,18 @@ final class ForwardedProposals {
     void leaderChanged(
             @Nullable ReplicaId leader, long now, long nowNanos, Consumer<Proposal> again) {
         term = now;
-        // A leader that was only briefly out of contact will still reply.
-        deadlines.removeIf(
-                each -> !each.sent().proposal().retryable && each.sent().isFor(leader, now));
-        for (Forwarded sent : List.copyOf(awaited.values())) {
+        if (deadlines != null) {
+            // A leader that was only briefly out of contact will still reply.
+            deadlines.removeIf(
+                    each -> !each.sent().proposal.retryable && each.sent().isFor(leader, now));
+        }
+        for (Attempt sent : awaited.toList()) {
             if (sent.isFor(leader, now)) {
                 continue;
             }
-            if (sent.proposal().retryable) {
-                awaited.remove(sent.id());
-                again.accept(sent.proposal());
+            if (sent.proposal.retryable) {
+                awaited.remove(sent.id);
+                again.accept(sent.proposal);
             } else {
                 await(sent, nowNanos + timeoutNanos);
             }
@@ -148,22 +163,37 @@ final class ForwardedProposals {
     }
 
     /** Removes the attempts whose reply deadline has passed. */
-    void removeOverdue(long nowNanos, Consumer<Forwarded> overdue) {
+    void removeOverdue(long nowNanos, Consumer<Attempt> overdue) {
         if (replyDeadlineNanos > nowNanos) {
             return;
         }
-        replyDeadlineNanos = Long.MAX_VALUE;
-        for (ReplyDeadline next = deadlines.peek(); next != null; next = deadlines.peek()) {
-            Forwarded sent = next.sent();
-            boolean isAwaited = sent.equals(awaited.get(sent.id()));
+        if (unqueuedNanos <= nowNanos) {
+            queueInitialDeadlines();
+        }
+        replyDeadlineNanos = unqueuedNanos;
+        while (deadlines != null && !deadlines.isEmpty()) {
+            ReplyDeadline next = deadlines.element();
+            Attempt sent = next.sent();
+            boolean isAwaited = sent.equals(awaited.get(sent.id));
             if (isAwaited && next.untilNanos() > nowNanos) {
-                replyDeadlineNanos = next.untilNanos();
+                replyDeadlineNanos = Math.min(unqueuedNanos, next.untilNanos());
                 return;
             }
             deadlines.remove();
             if (isAwaited) {
-                awaited.remove(sent.id());
+                awaited.remove(sent.id);
                 overdue.accept(sent);
+            }
+        }
+        deadlines = null;
+    }
+
+    private void queueInitialDeadlines() {
+        unqueuedNanos = Long.MAX_VALUE;
+        for (Attempt sent : awaited.toList()) {
+            if (sent.unqueuedNanos != Long.MAX_VALUE) {
+                await(sent, sent.unqueuedNanos);
+                sent.unqueuedNanos = Long.MAX_VALUE;
             }
         }
     }
@@ -175,14 +205,15 @@ final class ForwardedProposals {
 
     /** Removes all attempts of a completed proposal. */
     void forget(Proposal proposal) {
-        proposal.earlierIds().forEach(earlier::remove);
+        proposal.earlierIds().forEach(this::forgetEarlier);
         awaited.remove(proposal.id);
     }
 
     void clear() {
         awaited.clear();
-        earlier.clear();
-        deadlines.clear();
+        earlier = null;
+        deadlines = null;
+        unqueuedNanos = Long.MAX_VALUE;
         replyDeadlineNanos = Long.MAX_VALUE;
     }
 }

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.request;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Payload;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,13 +50,11 @@ public final class Proposal {
 
     boolean finished;
 
-    // As in ForwardProposal.
-    long stream;
-    long position;
-    long after;
+    /** Null if it belongs to no stream. */
+    @Nullable Place place;
 
-    /** Whether the stream is a remote client's. Only that client can close a gap in it. */
-    boolean relayed;
+    /** Where the latest attempt was appended, if this replica appended it as the leader. */
+    LogPosition admittedAt = LogPosition.ZERO;
 
     /** Whether it was kept from the core, and shares the rejection of an earlier proposal. */
     boolean heldBack;
@@ -67,6 +66,15 @@ public final class Proposal {
 
     @Nullable Proposal older;
     @Nullable Proposal newer;
+
+    /**
+     * A place in a stream, as in {@link ForwardProposal}. The replica's own proposals share one
+     * instance, because their positions follow from their sequence numbers.
+     *
+     * @param relayed whether the stream is a remote client's; only that client can close a gap in
+     *     it
+     */
+    record Place(long stream, long position, long after, boolean relayed) {}
 
     /** Creates a command without a session, which may be appended only once. */
     public Proposal(long id, Payload payload, Completion completion, long deadlineNanos) {
@@ -121,28 +129,36 @@ public final class Proposal {
 
     /** Places it in a remote client's stream. Call this before it is submitted. */
     public Proposal relayed(long stream, long position, long after) {
-        this.relayed = stream != 0;
-        this.stream = stream;
-        this.position = position;
-        this.after = after;
+        place = stream == 0 ? null : new Place(stream, position, after, true);
         return this;
+    }
+
+    boolean isRelayed() {
+        return place != null && place.relayed();
     }
 
     /** Returns whether it passes the queues, and so has no order among other proposals. */
     public boolean isUrgent() {
-        return stream == ForwardProposal.URGENT_STREAM && kind == EntryKind.COMMAND;
+        return stream() == ForwardProposal.URGENT_STREAM && kind == EntryKind.COMMAND;
     }
 
     public long stream() {
-        return stream;
+        return place == null ? 0 : place.stream();
     }
 
     public long position() {
-        return position;
+        if (place == null) {
+            return 0;
+        }
+        return place.relayed() ? place.position() : sequence;
     }
 
     public long after() {
-        return after;
+        if (place != null && place.relayed()) {
+            return place.after();
+        }
+        Proposal earlier = ProposalStream.predecessor(this);
+        return earlier == null ? 0 : earlier.sequence;
     }
 
     public long id() {

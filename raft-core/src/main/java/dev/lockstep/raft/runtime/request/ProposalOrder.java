@@ -1,7 +1,9 @@
 package dev.lockstep.raft.runtime.request;
 
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps one replica's successful proposals in submission order. Confined to the core loop.
@@ -31,8 +33,8 @@ final class ProposalOrder {
     /** The highest index of a success that precedes every incomplete proposal. */
     private long settledIndex;
 
-    /** The indexes of the other successes, by sequence number. */
-    private final TreeMap<Long, Long> indexes = new TreeMap<>();
+    /** The indexes of the other successes, by sequence number. Null if there are none. */
+    private @Nullable TreeMap<Long, Long> indexes;
 
     long nextSequence() {
         return ++lastSequence;
@@ -67,21 +69,23 @@ final class ProposalOrder {
      * @return whether the proposal was applied in order
      */
     boolean trySucceed(long sequence, long index, long oldestSequence) {
-        while (!indexes.isEmpty() && indexes.firstKey() < oldestSequence) {
+        while (indexes != null && indexes.firstKey() < oldestSequence) {
             settledIndex = indexes.pollFirstEntry().getValue();
+            indexes = indexes.isEmpty() ? null : indexes;
         }
-        if (index < settledIndex || (!indexes.isEmpty() && !fits(sequence, index))) {
+        if (index < settledIndex || (indexes != null && !fits(indexes, sequence, index))) {
             return false;
         }
         if (sequence == oldestSequence) {
             settledIndex = index;
         } else {
+            indexes = indexes == null ? new TreeMap<>() : indexes;
             indexes.put(sequence, index);
         }
         return true;
     }
 
-    private boolean fits(long sequence, long index) {
+    private static boolean fits(NavigableMap<Long, Long> indexes, long sequence, long index) {
         Map.Entry<Long, Long> before = indexes.lowerEntry(sequence);
         Map.Entry<Long, Long> after = indexes.higherEntry(sequence);
         return (before == null || before.getValue() <= index)

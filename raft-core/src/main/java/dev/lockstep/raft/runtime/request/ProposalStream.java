@@ -9,16 +9,16 @@ import org.jspecify.annotations.Nullable;
  * last of them that precedes it. Confined to the core loop.
  */
 final class ProposalStream {
-    private long id;
+    private Proposal.@Nullable Place place;
     private @Nullable Proposal last;
 
     /** Adds a proposal that has its sequence number. */
     void add(Proposal proposal) {
-        if (id == 0) {
-            id = proposal.id == 0 ? 1 : proposal.id; // request IDs start at a random value
+        if (place == null) {
+            // Request IDs start at a random value.
+            place = new Proposal.Place(proposal.id == 0 ? 1 : proposal.id, 0, 0, false);
         }
-        proposal.stream = id;
-        proposal.position = proposal.sequence;
+        proposal.place = place;
         proposal.predecessor = last;
         if (proposal.retryable) {
             if (last != null) {

@@ -2,7 +2,6 @@ package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.message.ForwardProposal;
-import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -22,6 +21,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,28 +45,31 @@ import org.jspecify.annotations.Nullable;
  * The leader returns a proposal that would overtake such a retry; see {@link ProposalStream}.
  */
 public final class Proposals {
-    private final Duration backoff;
+    /** Stands for each queue until its first use, to keep idle groups small. Always empty. */
+    private static final ArrayDeque<Proposal> UNUSED = new ArrayDeque<>(0);
+
+    private final long backoffNanos;
     private final Supplier<Duration> retryHint;
     private final PendingBytes pendingBytes;
     private final LongSupplier ids;
-    private final ArrayDeque<Proposal> waiting = new ArrayDeque<>(1);
+    private ArrayDeque<Proposal> waiting = UNUSED;
 
     /** The waiting proposals that are {@linkplain Proposal#isUrgent urgent}. */
-    private final ArrayDeque<Proposal> urgent = new ArrayDeque<>(0);
+    private ArrayDeque<Proposal> urgent = UNUSED;
 
     /**
      * Proposals rejected for overload or a full disk that cannot fail as not done, because an
      * earlier attempt may have taken effect. They back off before the next attempt.
      */
-    private final ArrayDeque<Proposal> postponed = new ArrayDeque<>(1);
+    private ArrayDeque<Proposal> postponed = UNUSED;
 
     private long refusedBytes;
 
     /** When the postponed proposals are retried. Valid only while there are some. */
     private long resumeNanos;
 
-    private final ArrayDeque<Proposal> offered = new ArrayDeque<>(1);
-    private final ArrayDeque<Admitted> admitted = new ArrayDeque<>(1);
+    private ArrayDeque<Proposal> offered = UNUSED;
+    private ArrayDeque<Proposal> admitted = UNUSED;
     private final ForwardedProposals forwarded;
     private final ProposalList unfinished = new ProposalList();
     private final ProposalOrder order = new ProposalOrder();
@@ -84,7 +87,11 @@ public final class Proposals {
     /** Whether a proposal has returned to {@link #waiting} since the last offer. */
     private boolean requeued;
 
-    private record Admitted(LogPosition at, Proposal proposal) {}
+    /** Whether the waiting proposals follow the last offered one if the core forwards it. */
+    private boolean forwardsAll;
+
+    /** The results that {@link #deliverResults} has yet to hand over, or null. */
+    private @Nullable ResultBatch results;
 
     /**
      * Creates the tracker for one replica.
@@ -101,7 +108,7 @@ public final class Proposals {
             Supplier<Duration> retryHint,
             PendingBytes pendingBytes,
             LongSupplier ids) {
-        this.backoff = backoff;
+        this.backoffNanos = backoff.toNanos();
         this.forwarded = new ForwardedProposals(timeout);
         this.holdNanos = timeout.toNanos() / 2;
         this.retryHint = retryHint;
@@ -111,15 +118,38 @@ public final class Proposals {
 
     /** Queues a local proposal. */
     public void add(Proposal proposal) {
+        allocateQueues();
         proposal.sequence = order.nextSequence();
         proposal.countIn(pendingBytes);
         unfinished.add(proposal);
-        if (!proposal.relayed
+        if (!proposal.isRelayed()
                 && proposal.kind != EntryKind.SESSION
                 && proposal.kind != EntryKind.SESSION_QUOTA) {
             stream.add(proposal);
         }
-        (proposal.isUrgent() ? urgent : waiting).addLast(proposal);
+        if (proposal.isUrgent()) {
+            urgent = append(urgent, proposal);
+        } else {
+            waiting.addLast(proposal);
+        }
+    }
+
+    /** Allocates the queues that every proposal passes, unless they exist. */
+    @SuppressWarnings("ReferenceEquality")
+    private void allocateQueues() {
+        if (waiting == UNUSED) {
+            waiting = new ArrayDeque<>(1);
+            offered = new ArrayDeque<>(1);
+            admitted = new ArrayDeque<>(1);
+        }
+    }
+
+    /** Appends to a rarely used queue, and returns the queue to use from now on. */
+    @SuppressWarnings("ReferenceEquality")
+    private static ArrayDeque<Proposal> append(ArrayDeque<Proposal> queue, Proposal proposal) {
+        ArrayDeque<Proposal> own = queue == UNUSED ? new ArrayDeque<>(1) : queue;
+        own.addLast(proposal);
+        return own;
     }
 
     /** Offers the urgent proposals. Nothing that holds up the others applies to them. */
@@ -141,8 +171,34 @@ public final class Proposals {
         }
     }
 
+    /**
+     * Offers the first waiting proposal to a follower's core. The core decides alike for all of
+     * them, so the others bypass it through {@link #offerNextForward}.
+     */
+    public void offerForForwarding(Consumer<Proposal> core) {
+        prepareOffers();
+        int before = offered.size();
+        while (!waiting.isEmpty() && offered.size() == before) {
+            offerFirst(core);
+        }
+        forwardsAll = offered.size() > before;
+    }
+
+    /** Offers the proposal to send after the one just forwarded. Returns false if there is none. */
+    public boolean offerNextForward() {
+        if (!forwardsAll || !offered.isEmpty()) {
+            return false;
+        }
+        while (!waiting.isEmpty() && offered.isEmpty()) {
+            offerFirst(proposal -> {});
+        }
+        forwardsAll = !offered.isEmpty();
+        return forwardsAll;
+    }
+
     /** Must precede a series of calls to {@link #offerFirst}. */
     public void prepareOffers() {
+        forwardsAll = false;
         order.release();
         if (requeued) {
             restoreOrder();
@@ -164,12 +220,9 @@ public final class Proposals {
                             NotDone.Reason.CLOSED,
                             "the caller abandoned the call before its result"));
         } else if (blocked && !postponed.isEmpty() && !proposal.isUrgent()) {
-            postponed.addLast(proposal);
+            postponed = append(postponed, proposal);
         } else {
-            if (!proposal.relayed) {
-                Proposal predecessor = ProposalStream.predecessor(proposal);
-                proposal.after = predecessor == null ? 0 : predecessor.position;
-            }
+
             offered.addLast(proposal);
             core.accept(proposal);
         }
@@ -187,7 +240,7 @@ public final class Proposals {
             return;
         }
         Proposal proposal = offered.removeLast();
-        if (proposal.relayed) {
+        if (proposal.isRelayed()) {
             returnToClient(proposal);
         } else {
             blocked = true;
@@ -200,18 +253,17 @@ public final class Proposals {
         finish(offered.removeLast(), cause);
     }
 
-    /** Adds the place in its stream to the message that forwards the next offered proposal. */
-    public ForwardProposal inStream(Message forward) {
-        ForwardProposal message = (ForwardProposal) forward;
+    /** Returns the message that forwards the next offered proposal. */
+    public ForwardProposal nextForward(long term) {
         Proposal next = offered.getFirst();
         return new ForwardProposal(
-                message.term(),
-                message.id(),
-                message.kind(),
-                message.payload(),
-                next.stream,
-                next.position,
-                next.after);
+                term,
+                next.id,
+                next.kind,
+                next.payload(),
+                next.stream(),
+                next.position(),
+                next.after());
     }
 
     public static NotDone overtaken() {
@@ -280,10 +332,11 @@ public final class Proposals {
 
     private void waitAgain(Proposal proposal) {
         if (proposal.isUrgent()) {
-            urgent.addLast(proposal);
+            urgent = append(urgent, proposal);
         } else {
             waiting.addLast(proposal);
             requeued = true;
+            forwardsAll = false;
         }
     }
 
@@ -304,7 +357,7 @@ public final class Proposals {
     public void awaitFormerLeader(
             @Nullable ReplicaId leader, long term, Predicate<NodeId> connected, long nowNanos) {
         if (forwarded.awaits(
-                sent -> !sent.isFor(leader, term) && connected.test(sent.leader().node()))) {
+                sent -> !sent.isFor(leader, term) && connected.test(sent.leader.node()))) {
             order.holdUntil(nowNanos + holdNanos / 2); // shorter, because it may be frozen
         }
     }
@@ -324,7 +377,7 @@ public final class Proposals {
      * applied.
      */
     public boolean hasAdmitted() {
-        return admitted.stream().anyMatch(each -> !each.proposal().finished);
+        return admitted.stream().anyMatch(each -> !each.finished);
     }
 
     public boolean isWaiting() {
@@ -345,7 +398,7 @@ public final class Proposals {
     public void resume(long nowNanos) {
         if (resumeNanos() <= nowNanos) {
             postponed.forEach(this::waitAgain);
-            postponed.clear();
+            postponed = UNUSED;
             blocked = false;
         }
     }
@@ -358,17 +411,21 @@ public final class Proposals {
             proposal.forgetPayload(); // the log has it now
         }
         proposal.completion.routed(PendingCall.Route.CORE_APPLY);
-        admitted.addLast(new Admitted(at, proposal));
+        proposal.admittedAt = at;
+        admitted.addLast(proposal);
         refuseHeldBack();
     }
 
     /** Tracks a proposal forwarded by another replica, which enforces the deadline. */
     public void admittedFor(Completion completion, LogPosition at) {
-        admitted.addLast(
-                new Admitted(at, new Proposal(0, Payload.EMPTY, completion, Long.MAX_VALUE)));
+        allocateQueues();
+        Proposal proposal = new Proposal(0, Payload.EMPTY, completion, Long.MAX_VALUE);
+        proposal.admittedAt = at;
+        admitted.addLast(proposal);
     }
 
     public void refused(Effect.Refused.Reason reason, long nowNanos) {
+        forwardsAll = false;
         lastRefusal = reason;
         lastRefusalNanos = nowNanos;
         refuse(offered.removeFirst(), reason, nowNanos);
@@ -452,12 +509,16 @@ public final class Proposals {
 
     /**
      * Handles the reply to a forwarded proposal. Ignores a late reply or one from the wrong
-     * replica.
+     * replica. A result reaches its caller after the next {@link #deliverResults}.
      *
+     * @param completionLoop takes a task and the number of results that it delivers
      * @return whether the proposal was queued for a retry
      */
     public boolean replied(
-            ReplicaId from, ProposalReply reply, Consumer<Runnable> completionLoop, long nowNanos) {
+            ReplicaId from,
+            ProposalReply reply,
+            ObjIntConsumer<Runnable> completionLoop,
+            long nowNanos) {
         Proposal proposal = forwarded.answered(from, reply.id());
         if (proposal == null) {
             Proposal tried = forwarded.triedAs(reply.id());
@@ -492,7 +553,7 @@ public final class Proposals {
                 // The leader may be holding the successor, which need no longer follow this one. A
                 // retry says so, unless the successor's own rejection arrives first.
                 if (successor != null && proposal.finished) {
-                    forwarded.awaitOnlyUntil(successor, nowNanos + backoff.toNanos());
+                    forwarded.awaitOnlyUntil(successor, nowNanos + backoffNanos);
                 }
             }
             case DISK_FULL -> rejectOrPostpone(proposal, diskFull(), nowNanos);
@@ -518,7 +579,7 @@ public final class Proposals {
 
     /** Resends the proposal, and before it the session commands that the leader is missing. */
     private void forwardedTooEarly(Proposal proposal, long appendedPosition) {
-        if (proposal.relayed) {
+        if (proposal.isRelayed()) {
             proposal.exposed = proposal.retried;
             returnToClient(proposal);
             return;
@@ -526,7 +587,7 @@ public final class Proposals {
         // An attempt with a later ID was made after this one, and may still be on its way.
         for (Proposal missing = ProposalStream.predecessor(proposal);
                 missing != null
-                        && missing.position > appendedPosition
+                        && missing.position() > appendedPosition
                         && missing.id - proposal.id < 0
                         && forwarded.withdraw(missing);
                 missing = ProposalStream.predecessor(missing)) {
@@ -536,7 +597,8 @@ public final class Proposals {
         requeue(proposal);
     }
 
-    private void done(Proposal proposal, ProposalReply reply, Consumer<Runnable> completionLoop) {
+    private void done(
+            Proposal proposal, ProposalReply reply, ObjIntConsumer<Runnable> completionLoop) {
         if (proposal.isUrgent()) {
             end(proposal);
             // A callback of the application may be blocking the completion loop.
@@ -564,16 +626,19 @@ public final class Proposals {
         }
         end(proposal);
         proposal.completion.routed(PendingCall.Route.COMPLETION);
-        if (receiver != null) {
-            receiver.account().charge(bytes);
+        if (results == null) {
+            results = new ResultBatch(completionLoop);
         }
-        completionLoop.accept(
-                () -> {
-                    if (receiver != null) {
-                        receiver.account().release(bytes);
-                    }
-                    proposal.completion.done(reply.index(), reply.result());
-                });
+        results.add(proposal.completion, reply.index(), reply.result(), receiver);
+    }
+
+    /** Hands the results of forwarded proposals to the completion loop. Called in every turn. */
+    public void deliverResults() {
+        ResultBatch batch = results;
+        if (batch != null) {
+            results = null;
+            batch.submit();
+        }
     }
 
     /** Handles overdue replies. Retries session proposals, and fails the others as unknown. */
@@ -582,12 +647,17 @@ public final class Proposals {
                 nowNanos,
                 sent ->
                         unknown(
-                                sent.proposal(),
+                                sent.proposal,
                                 new OutcomeUnknown(
                                         "the command was sent to "
-                                                + sent.leader()
+                                                + sent.leader
                                                 + ", which lost leadership or contact and has not "
                                                 + "replied; it may still take effect")));
+    }
+
+    /** Returns whether the ID is that of a forwarded attempt that awaits its reply. */
+    public boolean awaitsReply(long id) {
+        return forwarded.awaits(id);
     }
 
     /** Returns the earliest reply deadline, or {@code Long.MAX_VALUE}. */
@@ -604,19 +674,19 @@ public final class Proposals {
         @Nullable Proposal[] found = new Proposal[entries.size()];
         for (int i = 0; i < found.length && !admitted.isEmpty(); i++) {
             Entry entry = entries.get(i);
-            if (admitted.peekFirst().at().index() == entry.index()) {
-                Admitted next = admitted.removeFirst();
-                if (next.at().term() == entry.term()) {
-                    found[i] = next.proposal();
-                    stream.remove(next.proposal());
-                    next.proposal().completion.routed(PendingCall.Route.APPLY);
+            if (admitted.peekFirst().admittedAt.index() == entry.index()) {
+                Proposal next = admitted.removeFirst();
+                if (next.admittedAt.term() == entry.term()) {
+                    found[i] = next;
+                    stream.remove(next);
+                    next.completion.routed(PendingCall.Route.APPLY);
                 } else {
                     notDone(
-                            next.proposal(),
+                            next,
                             new NotDone(
                                     NotDone.Reason.OVERWRITTEN,
                                     "the command was appended at "
-                                            + next.at()
+                                            + next.admittedAt
                                             + ", and the next leader committed another in its"
                                             + " place; nothing was done"));
                 }
@@ -640,13 +710,13 @@ public final class Proposals {
      * its result in the restored session.
      */
     public void coveredBySnapshot(long index) {
-        while (!admitted.isEmpty() && admitted.peekFirst().at().index() <= index) {
-            Admitted passed = admitted.removeFirst();
+        while (!admitted.isEmpty() && admitted.peekFirst().admittedAt.index() <= index) {
+            Proposal passed = admitted.removeFirst();
             unknown(
-                    passed.proposal(),
+                    passed,
                     new OutcomeUnknown(
                             "the command was appended at "
-                                    + passed.at()
+                                    + passed.admittedAt
                                     + ", and this replica installed a snapshot that covers that"
                                     + " index; it may have taken effect"));
         }
@@ -654,9 +724,9 @@ public final class Proposals {
 
     /** Handles lost leadership. Proposals after the commit index may or may not be committed. */
     public void leadershipLost(long commitIndex) {
-        while (!admitted.isEmpty() && admitted.peekLast().at().index() > commitIndex) {
-            Admitted lost = admitted.removeLast();
-            unknown(lost.proposal(), leadershipEnded(lost.at()));
+        while (!admitted.isEmpty() && admitted.peekLast().admittedAt.index() > commitIndex) {
+            Proposal lost = admitted.removeLast();
+            unknown(lost, leadershipEnded(lost.admittedAt));
         }
     }
 
@@ -713,11 +783,13 @@ public final class Proposals {
 
     /** Fails all proposals, because the replica has stopped. */
     public void failAll(NotDone ifNotExposed) {
+        deliverResults();
+        forwardsAll = false;
         leadershipLost(-1);
         forwarded.clear();
         waiting.clear();
-        urgent.clear();
-        postponed.clear();
+        urgent = UNUSED;
+        postponed = UNUSED;
         offered.forEach(proposal -> proposal.exposed = true); // a failed core may have appended it
         offered.clear();
         for (Proposal oldest = unfinished.oldest(); oldest != null; oldest = unfinished.oldest()) {
@@ -760,10 +832,10 @@ public final class Proposals {
 
     private void postpone(Proposal proposal, long nowNanos) {
         if (postponed.isEmpty()) {
-            resumeNanos = nowNanos + backoff.toNanos();
+            resumeNanos = nowNanos + backoffNanos;
         }
         proposal.id = ids.getAsLong();
-        postponed.addLast(proposal);
+        postponed = append(postponed, proposal);
     }
 
     /** Ends a proposal between attempts. Its outcome is unknown if one of them may have run. */
@@ -807,6 +879,7 @@ public final class Proposals {
 
     private void finish(Proposal proposal, NotDone cause) {
         if (!proposal.finished) {
+            deliverResults(); // outcomes reach the completion loop in order
             end(proposal);
             proposal.completion.notDone(cause);
         }
@@ -814,6 +887,7 @@ public final class Proposals {
 
     private void finish(Proposal proposal, OutcomeUnknown cause) {
         if (!proposal.finished) {
+            deliverResults();
             end(proposal);
             order.mayBeAppended(proposal);
             proposal.completion.unknown(cause);

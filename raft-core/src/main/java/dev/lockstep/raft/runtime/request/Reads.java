@@ -6,8 +6,10 @@ import dev.lockstep.raft.spi.ReadLevel;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -28,22 +30,24 @@ import org.jspecify.annotations.Nullable;
 public final class Reads {
     private static final int MIN_SWEEP_SIZE = 256;
 
-    private final TreeMap<Long, Request> requests = new TreeMap<>();
+    // The collections are shared and immutable, or null, while unused. Most groups are idle.
+
+    private NavigableMap<Long, Request> requests = Collections.emptyNavigableMap();
 
     /** Reads by the index that must be submitted to the applier before they run. */
-    private final TreeMap<Long, List<PendingRead>> ready = new TreeMap<>();
+    private NavigableMap<Long, List<PendingRead>> ready = Collections.emptyNavigableMap();
 
     /**
      * Reads on the apply queue, oldest first. They must time out even if the state machine is
      * stuck.
      */
-    private final ArrayDeque<PendingRead> running = new ArrayDeque<>(1);
+    private @Nullable ArrayDeque<PendingRead> running;
 
     /** The size of {@link #running} at which all completed reads are removed from it. */
     private int sweepSize = MIN_SWEEP_SIZE;
 
-    private List<PendingRead> fresh = new ArrayList<>();
-    private List<PendingRead> freshByLease = new ArrayList<>();
+    private List<PendingRead> fresh = Collections.emptyList();
+    private List<PendingRead> freshByLease = Collections.emptyList();
     private long lastId;
 
     /** The index of the latest confirmed request, or -1. */
@@ -91,13 +95,26 @@ public final class Reads {
                 && read.begunNanos - confirmedNanos <= stale.bound().toNanos()) {
             readyAt(confirmedIndex).add(read);
         } else if (level instanceof ReadLevel.Lease) {
-            freshByLease.add(read);
+            fresh(true).add(read);
         } else {
-            fresh.add(read);
+            fresh(false).add(read);
         }
     }
 
+    /** Returns the list to which reads that need a new request are added. */
+    private List<PendingRead> fresh(boolean byLease) {
+        if (byLease && freshByLease.isEmpty()) {
+            freshByLease = new ArrayList<>();
+        } else if (!byLease && fresh.isEmpty()) {
+            fresh = new ArrayList<>();
+        }
+        return byLease ? freshByLease : fresh;
+    }
+
     private List<PendingRead> readyAt(long index) {
+        if (ready.isEmpty()) {
+            ready = new TreeMap<>();
+        }
         return ready.computeIfAbsent(index, i -> new ArrayList<>());
     }
 
@@ -115,7 +132,7 @@ public final class Reads {
     }
 
     public boolean isEmpty() {
-        return !awaitsIndex() && ready.isEmpty() && running.isEmpty();
+        return !awaitsIndex() && ready.isEmpty() && running == null;
     }
 
     /**
@@ -124,8 +141,8 @@ public final class Reads {
     public void requestIndex(long nowNanos, Consumer<Event.Read> core) {
         List<PendingRead> confirmed = fresh;
         List<PendingRead> byLease = freshByLease;
-        fresh = new ArrayList<>();
-        freshByLease = new ArrayList<>();
+        fresh = Collections.emptyList();
+        freshByLease = Collections.emptyList();
         requestIndex(new Request(nowNanos, false, confirmed), core);
         requestIndex(new Request(nowNanos, true, byLease), core);
     }
@@ -134,6 +151,9 @@ public final class Reads {
         request.reads.removeIf(PendingRead::isConfirmed);
         if (!request.reads.isEmpty()) {
             lastId++;
+            if (requests.isEmpty()) {
+                requests = new TreeMap<>();
+            }
             requests.put(lastId, request);
             core.accept(new Event.Read(lastId, request.byLease));
         }
@@ -145,7 +165,7 @@ public final class Reads {
      * @param check supplies the lease check, if any, to run after each query
      */
     public void ready(long id, long index, Function<PendingRead, @Nullable LeaseCheck> check) {
-        Request answered = requests.remove(id);
+        Request answered = removeRequest(id);
         if (answered != null) {
             for (PendingRead read : answered.reads) {
                 if (!read.isConfirmed()) {
@@ -154,6 +174,9 @@ public final class Reads {
                 }
             }
             requests.values().removeIf(Reads::isSettled);
+            if (requests.isEmpty()) {
+                requests = Collections.emptyNavigableMap();
+            }
             // A lease depends on several clocks, and bounded-staleness reads must not.
             boolean later = confirmedIndex < 0 || answered.sinceNanos - confirmedNanos > 0;
             if (!answered.byLease && later) {
@@ -163,9 +186,13 @@ public final class Reads {
         }
     }
 
+    private @Nullable Request removeRequest(long id) {
+        return requests.isEmpty() ? null : requests.remove(id);
+    }
+
     /** Queues the reads of a rejected request for a retry. */
     public void refused(long id) {
-        Request refused = requests.remove(id);
+        Request refused = removeRequest(id);
         if (refused != null && !refused.retried) {
             requeue(refused);
         }
@@ -179,6 +206,9 @@ public final class Reads {
 
     /** Retries the requests made up to the given time, since a message may have been lost. */
     public void retry(long upToNanos) {
+        if (requests.isEmpty()) {
+            return; // spares each turn of a follower an iterator
+        }
         for (Request request : requests.values()) {
             if (request.sinceNanos > upToNanos) {
                 return;
@@ -205,7 +235,7 @@ public final class Reads {
     }
 
     private void requeue(Request request) {
-        (request.byLease ? freshByLease : fresh).addAll(request.reads);
+        fresh(request.byLease).addAll(request.reads);
     }
 
     /**
@@ -218,14 +248,30 @@ public final class Reads {
                 reader.accept(read);
             }
             ready.pollFirstEntry(); // removed last, so that a failed submission is retried
+            if (ready.isEmpty()) {
+                ready = Collections.emptyNavigableMap();
+            }
+        }
+        if (running != null) {
+            removeLeadingDone(running);
+            if (running.isEmpty()) {
+                running = null;
+            }
+        }
+    }
+
+    private static void removeLeadingDone(ArrayDeque<PendingRead> reads) {
+        while (!reads.isEmpty() && reads.peekFirst().isDone()) {
+            reads.removeFirst();
         }
     }
 
     /** Tracks the deadline of a read on the apply queue. */
     public void running(PendingRead read) {
-        while (!running.isEmpty() && running.peekFirst().isDone()) {
-            running.removeFirst();
+        if (running == null) {
+            running = new ArrayDeque<>(1);
         }
+        removeLeadingDone(running);
         // A slow concurrent query must not keep the results of all later reads reachable.
         if (running.size() >= sweepSize) {
             running.removeIf(PendingRead::isDone);
@@ -239,8 +285,11 @@ public final class Reads {
     public void expire(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
         deadlineNanos = Long.MAX_VALUE;
         expireWaiting(nowNanos, end);
-        running.removeIf(PendingRead::isDone);
-        expire(running, nowNanos, read -> end.accept(read, unanswered()));
+        if (running != null) {
+            running.removeIf(PendingRead::isDone);
+            expire(running, nowNanos, read -> end.accept(read, unanswered()));
+            running = running.isEmpty() ? null : running;
+        }
     }
 
     private void expireWaiting(long nowNanos, BiConsumer<PendingRead, NotDone> end) {
@@ -250,12 +299,16 @@ public final class Reads {
             request.reads.removeIf(PendingRead::isConfirmed);
             expire(request.reads, nowNanos, read -> end.accept(read, unconfirmed()));
         }
-        requests.values().removeIf(request -> request.reads.isEmpty());
+        if (!requests.isEmpty()) {
+            requests.values().removeIf(request -> request.reads.isEmpty());
+        }
         for (Map.Entry<Long, List<PendingRead>> waiting : ready.entrySet()) {
             long index = waiting.getKey();
             expire(waiting.getValue(), nowNanos, read -> end.accept(read, behind(index)));
         }
-        ready.values().removeIf(List::isEmpty);
+        if (!ready.isEmpty()) {
+            ready.values().removeIf(List::isEmpty);
+        }
     }
 
     private void expire(Collection<PendingRead> reads, long nowNanos, Consumer<PendingRead> end) {

@@ -85,8 +85,14 @@ class ProposalsTest {
     }
 
     private void reply(ReplicaId from, long id, Outcome outcome) {
-        proposals.replied(
-                from, new ProposalReply(5, id, outcome, 0, Payload.of("answer")), Runnable::run, 0);
+        replied(from, new ProposalReply(5, id, outcome, 0, Payload.of("answer")), 0);
+    }
+
+    /** Handles a reply in a turn of its own. */
+    private boolean replied(ReplicaId from, ProposalReply reply, long nowNanos) {
+        boolean retries = proposals.replied(from, reply, (task, count) -> task.run(), nowNanos);
+        proposals.deliverResults();
+        return retries;
     }
 
     @Test
@@ -110,6 +116,55 @@ class ProposalsTest {
         assertThat(proposals.isWaiting()).isFalse();
     }
 
+    @Test
+    void onlyTheFirstOfARunOfForwardsPassesTheCore() {
+        for (int id = 1; id <= 3; id++) {
+            add(id, 100);
+        }
+        proposals.offerForForwarding(offered::add);
+        List<Long> sent = new ArrayList<>();
+        do {
+            sent.add(proposals.nextForward(5).position());
+            proposals.forwarded(LEADER, true, 0);
+        } while (proposals.offerNextForward());
+
+        assertThat(offered).extracting(p -> p.id).containsExactly(1L);
+        assertThat(sent).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void runOfForwardsEndsAtAProposalThatWasNotSentAndKeepsItsOrder() {
+        for (int id = 1; id <= 3; id++) {
+            add(id, 100);
+        }
+        proposals.offerForForwarding(proposal -> {});
+        proposals.forwarded(LEADER, false, 0);
+        assertThat(proposals.offerNextForward()).isFalse();
+
+        offer();
+        assertThat(offered).extracting(p -> p.id).containsExactly(1L, 2L, 3L);
+    }
+
+    @Test
+    void resultsOfOneTurnAreOneTaskThatPrecedesALaterFailure() {
+        forward(100);
+        List<Integer> batches = new ArrayList<>();
+        for (int id = 1; id <= 100; id++) {
+            Outcome outcome = id < 100 ? Outcome.DONE : Outcome.UNKNOWN;
+            proposals.replied(
+                    LEADER,
+                    new ProposalReply(5, id, outcome, id, Payload.of("ok")),
+                    (task, count) -> {
+                        batches.add(count);
+                        task.run();
+                    },
+                    0);
+        }
+        assertThat(batches).containsExactly(99);
+        assertThat(ends).hasSize(100).startsWith("1 done ok").endsWith("99 done ok", "100 unknown");
+        assertThat(proposals.forwardingCount()).isZero();
+    }
+
     private void forward(int count) {
         for (int id = 1; id <= count; id++) {
             add(id, 100);
@@ -120,11 +175,7 @@ class ProposalsTest {
     }
 
     private void applied(long id, long index) {
-        proposals.replied(
-                LEADER,
-                new ProposalReply(5, id, Outcome.DONE, index, Payload.of("ok")),
-                Runnable::run,
-                0);
+        replied(LEADER, new ProposalReply(5, id, Outcome.DONE, index, Payload.of("ok")), 0);
     }
 
     @Test

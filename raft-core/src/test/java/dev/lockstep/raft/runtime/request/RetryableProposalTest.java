@@ -85,11 +85,14 @@ class RetryableProposalTest {
     }
 
     private boolean reply(Outcome outcome) {
-        return proposals.replied(
-                LEADER,
-                new ProposalReply(5, attempt(), outcome, 0, Payload.of("why")),
-                Runnable::run,
-                0);
+        return replied(LEADER, new ProposalReply(5, attempt(), outcome, 0, Payload.of("why")), 0);
+    }
+
+    /** Handles a reply in a turn of its own. */
+    private boolean replied(ReplicaId from, ProposalReply reply, long nowNanos) {
+        boolean retries = proposals.replied(from, reply, (task, count) -> task.run(), nowNanos);
+        proposals.deliverResults();
+        return retries;
     }
 
     @Test
@@ -100,11 +103,7 @@ class RetryableProposalTest {
         offer();
         assertThat(offered).hasSize(2);
         proposals.forwarded(OTHER, true, 20);
-        proposals.replied(
-                OTHER,
-                new ProposalReply(5, attempt(), Outcome.DONE, 7, Payload.EMPTY),
-                Runnable::run,
-                0);
+        replied(OTHER, new ProposalReply(5, attempt(), Outcome.DONE, 7, Payload.EMPTY), 0);
         assertThat(ends).containsExactly("again", "done");
         assertThat(pendingBytes.get()).isZero();
     }
@@ -159,7 +158,7 @@ class RetryableProposalTest {
         proposals.forwarded(LEADER, true, 200);
         proposals.expireReplies(200 + 2 * PATIENCE);
         ProposalReply late = new ProposalReply(5, first, Outcome.DONE, 7, Payload.EMPTY);
-        assertThat(proposals.replied(LEADER, late, Runnable::run, 0)).isFalse();
+        assertThat(replied(LEADER, late, 0)).isFalse();
         assertThat(ends).containsExactly("again", "again", "done");
         assertThat(proposals.isWaiting()).as("for a third try").isFalse();
         assertThat(pendingBytes.get()).isZero();
@@ -176,7 +175,7 @@ class RetryableProposalTest {
         proposals.forwarded(LEADER, true, 20);
         assertThat(attempt()).isNotEqualTo(first);
         ProposalReply late = new ProposalReply(5, first, Outcome.NOT_LEADER, 0, Payload.EMPTY);
-        assertThat(proposals.replied(LEADER, late, Runnable::run, 0)).isFalse();
+        assertThat(replied(LEADER, late, 0)).isFalse();
         assertThat(proposals.isWaiting()).isFalse();
     }
 

@@ -1,0 +1,79 @@
+package dev.lockstep.raft.runtime.request;
+
+import dev.lockstep.raft.model.Payload;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results that a leader has returned in one turn. The core loop fills the batch and then hands
+ * it to the completion loop, which is therefore woken once for all of them.
+ */
+final class ResultBatch implements Runnable {
+    private final ObjIntConsumer<Runnable> completionLoop;
+    private @Nullable Result first;
+    private @Nullable Result last;
+    private int size;
+
+    private static final class Result {
+        final Completion completion;
+        final long index;
+        final Payload payload;
+        final @Nullable ResultReceiver charged;
+        @Nullable Result next;
+
+        Result(
+                Completion completion,
+                long index,
+                Payload payload,
+                @Nullable ResultReceiver charged) {
+            this.completion = completion;
+            this.index = index;
+            this.payload = payload;
+            this.charged = charged;
+        }
+    }
+
+    /** Creates a batch for a loop that takes a task and the number of results in it. */
+    ResultBatch(ObjIntConsumer<Runnable> completionLoop) {
+        this.completionLoop = completionLoop;
+    }
+
+    /** Adds a result, and charges it to the receiver, if any, until it is delivered. */
+    void add(
+            Completion completion, long index, Payload payload, @Nullable ResultReceiver receiver) {
+        Result result = new Result(completion, index, payload, receiver);
+        if (receiver != null) {
+            receiver.account().charge(payload.size());
+        }
+        if (last == null) {
+            first = result;
+        } else {
+            last.next = result;
+        }
+        last = result;
+        size++;
+    }
+
+    /** Hands the batch to the completion loop. Nothing may be added afterwards. */
+    void submit() {
+        last = null;
+        completionLoop.accept(this, size);
+    }
+
+    @Override
+    public void run() {
+        try {
+            for (Result result = first; result != null; result = first) {
+                first = result.next;
+                if (result.charged != null) {
+                    result.charged.account().release(result.payload.size());
+                }
+                result.completion.done(result.index, result.payload);
+            }
+        } finally {
+            if (first != null) { // a completion has thrown, which must not lose the others
+                completionLoop.accept(this, 1);
+            }
+        }
+    }
+}
