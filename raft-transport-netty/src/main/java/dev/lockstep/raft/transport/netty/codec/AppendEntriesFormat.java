@@ -1,9 +1,7 @@
 package dev.lockstep.raft.transport.netty.codec;
 
 import static com.google.protobuf.WireFormat.WIRETYPE_LENGTH_DELIMITED;
-import static com.google.protobuf.WireFormat.WIRETYPE_VARINT;
 
-import com.google.protobuf.CodedInputStream;
 import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
@@ -17,17 +15,13 @@ import java.util.List;
 final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
     private static final int ENTRIES = 5;
     private static final int ENTRIES_TAG = ENTRIES << 3 | WIRETYPE_LENGTH_DELIMITED;
+    private static final int PAYLOAD_TAG = 5 << 3 | WIRETYPE_LENGTH_DELIMITED;
 
-    private final FieldReader entryFields =
-            new FieldReader(
-                    WIRETYPE_VARINT,
-                    WIRETYPE_VARINT,
-                    WIRETYPE_VARINT,
-                    WIRETYPE_VARINT,
-                    WIRETYPE_LENGTH_DELIMITED);
+    /** Bounds the list's initial capacity, which a small first entry makes too large. */
+    private static final int MAX_EXPECTED_ENTRIES = 1024;
 
     @Override
-    public void write(AppendEntries message, FieldSink out) {
+    public void write(AppendEntries message, FieldWriter out) {
         out.varint(1, message.term());
         out.varint(2, message.previous().term());
         out.varint(3, message.previous().index());
@@ -36,16 +30,14 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
         for (int i = 0; i < entries.size(); i++) {
             Entry entry = entries.get(i);
             int size = sizeOf(entry);
-            out.nested(ENTRIES, size);
-            if (out instanceof FieldSizer sizer) {
-                sizer.add(size);
-            } else {
+            if (!out.countsNested(ENTRIES, size)) {
+                out.nested(ENTRIES, size);
                 writeEntry(entry, out);
             }
         }
     }
 
-    /** Returns the size of the fields of {@link #writeEntry}. Every append measures them twice. */
+    /** Returns the size of the fields of {@link #writeEntry}. */
     private static int sizeOf(Entry entry) {
         int payloadBytes = entry.payload().size();
         return sizeOf(entry.term())
@@ -57,10 +49,10 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
     }
 
     private static int sizeOf(long number) {
-        return number == 0 ? 0 : 1 + FieldSizer.ofVarint(number);
+        return number == 0 ? 0 : 1 + FieldWriter.sizeOfVarint(number);
     }
 
-    static void writeEntry(Entry entry, FieldSink out) {
+    static void writeEntry(Entry entry, FieldWriter out) {
         out.varint(1, entry.term());
         out.varint(2, entry.index());
         out.varint(3, entry.kind().code());
@@ -69,7 +61,8 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
     }
 
     @Override
-    public AppendEntries read(CodedInputStream in, byte[] frame) throws IOException {
+    public AppendEntries read(FrameInput frame) throws IOException {
+        FrameInput in = frame;
         long term = 0;
         long previousTerm = 0;
         long previousIndex = 0;
@@ -77,38 +70,49 @@ final class AppendEntriesFormat implements MessageFormat<AppendEntries> {
         List<Entry> entries = List.of();
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case 1 << 3 -> term = in.readRawVarint64();
-                case 2 << 3 -> previousTerm = in.readRawVarint64();
-                case 3 << 3 -> previousIndex = in.readRawVarint64();
-                case 4 << 3 -> commit = in.readRawVarint64();
-                case ENTRIES_TAG -> entries = with(entries, readEntry(in, frame));
-                default -> in.skipField(tag);
+                case 1 << 3 -> term = in.readVarint();
+                case 2 << 3 -> previousTerm = in.readVarint();
+                case 3 << 3 -> previousIndex = in.readVarint();
+                case 4 << 3 -> commit = in.readVarint();
+                case ENTRIES_TAG -> {
+                    int start = in.position();
+                    Entry entry = readEntry(in);
+                    if (!entries.isEmpty()) {
+                        entries.add(entry);
+                    } else if (in.isAtEnd()) {
+                        entries = List.of(entry);
+                    } else {
+                        int expected = 2 + in.remaining() / (1 + in.position() - start);
+                        entries = new ArrayList<>(Math.min(expected, MAX_EXPECTED_ENTRIES));
+                        entries.add(entry);
+                        in = in.sharingPayloads();
+                    }
+                }
+                default -> in.skipField();
             }
         }
         return new AppendEntries(term, position(previousTerm, previousIndex), entries, commit);
     }
 
-    /** Avoids a growable list for the common case of one entry. */
-    private static List<Entry> with(List<Entry> entries, Entry next) {
-        if (entries.isEmpty()) {
-            return List.of(next);
+    private static Entry readEntry(FrameInput in) throws IOException {
+        long term = 0;
+        long index = 0;
+        long kind = 0;
+        long timestampMillis = 0;
+        Payload payload = Payload.EMPTY;
+        int outer = in.enter();
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            switch (tag) {
+                case 1 << 3 -> term = in.readVarint();
+                case 2 << 3 -> index = in.readVarint();
+                case 3 << 3 -> kind = in.readVarint();
+                case 4 << 3 -> timestampMillis = in.readVarint();
+                case PAYLOAD_TAG -> payload = in.readPayload();
+                default -> in.skipField();
+            }
         }
-        List<Entry> grown = entries.size() == 1 ? new ArrayList<>(entries) : entries;
-        grown.add(next);
-        return grown;
-    }
-
-    private Entry readEntry(CodedInputStream in, byte[] frame) throws IOException {
-        int outer = in.pushLimit(in.readRawVarint32());
-        entryFields.read(in, frame);
-        in.popLimit(outer);
-        Payload payload = entryFields.payload();
-        return new Entry(
-                entryFields.number(1),
-                entryFields.number(2),
-                kind(entryFields.number(3)),
-                entryFields.number(4),
-                payload);
+        in.leave(outer);
+        return new Entry(term, index, kind(kind), timestampMillis, payload);
     }
 
     static EntryKind kind(long code) throws UnknownContentException {

@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.codec;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.model.Payload;
 import java.io.IOException;
@@ -26,30 +25,22 @@ final class FieldReader {
         }
     }
 
-    /** Reads to the current limit of {@code in}, which must wrap {@code frame} from offset 0. */
-    void read(CodedInputStream in, byte[] frame) throws IOException {
+    /** Reads to the current limit of {@code in}. */
+    void read(FrameInput in) throws IOException {
         Arrays.fill(values, 0);
         payload = Payload.EMPTY;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             int field = tag >>> 3;
             if (field >= tags.length || tags[field] != tag) {
-                in.skipField(tag);
+                in.skipField();
                 continue;
             }
             switch (tag & 7) {
-                case WireFormat.WIRETYPE_VARINT -> values[field] = in.readRawVarint64();
-                case WireFormat.WIRETYPE_FIXED64 -> values[field] = in.readRawLittleEndian64();
-                default -> payload = slice(in, frame);
+                case WireFormat.WIRETYPE_VARINT -> values[field] = in.readVarint();
+                case WireFormat.WIRETYPE_FIXED64 -> values[field] = in.readFixed64();
+                default -> payload = in.readPayload();
             }
         }
-    }
-
-    /** Returns a view of the frame's array, without copying. */
-    private static Payload slice(CodedInputStream in, byte[] frame) throws IOException {
-        int size = in.readRawVarint32();
-        int offset = in.getTotalBytesRead();
-        in.skipRawBytes(size); // rejects a size that is negative or beyond the limit
-        return Payload.wrap(frame, offset, size);
     }
 
     long number(int field) {

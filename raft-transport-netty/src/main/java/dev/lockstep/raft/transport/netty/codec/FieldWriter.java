@@ -2,74 +2,137 @@ package dev.lockstep.raft.transport.netty.codec;
 
 import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.model.Payload;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
-/** Writes fields directly into the outgoing buffer, so that a payload is copied only once. */
-final class FieldWriter implements FieldSink {
-    private static final ByteBuffer NOWHERE = ByteBuffer.allocate(0);
+/**
+ * Encodes protobuf fields, given in ascending order. Zeros and empty payloads are omitted, as in
+ * proto3.
+ *
+ * <p>Fields collect in a small array, because writing to a direct buffer is costly per call. When
+ * the array is full, its bytes go to the target, or are only counted if there is none. One
+ * description of a message therefore measures and writes it, and a small message needs one pass.
+ */
+final class FieldWriter {
+    static final int STAGED_BYTES = 2048;
 
     /** A tag and a varint. */
     private static final int MAX_FIELD_BYTES = 15;
 
-    /** Collects small fields, because writing to a direct buffer is costly per call. */
-    private final byte[] pending = new byte[256];
+    private static final VarHandle FIXED64 =
+            MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    private int pendingBytes;
-    private ByteBuffer out = NOWHERE;
+    private final byte[] staged = new byte[STAGED_BYTES + MAX_FIELD_BYTES];
+    private final ByteBuffer stagedView = ByteBuffer.wrap(staged);
+    private int position;
 
-    /** Sets the destination, which must be big-endian. */
-    void to(ByteBuffer target) {
-        out = target;
-        pendingBytes = 0;
+    /** The bytes that have left the array. A sum of payloads may overflow an int. */
+    private long flushed;
+
+    private @Nullable ByteBuffer target;
+
+    /** Starts at an offset in the array, without a target. */
+    void stageAt(int offset) {
+        position = offset;
+        flushed = 0;
     }
 
-    void done() {
+    /** Starts writing to a buffer, until {@link #finish}. */
+    void streamTo(ByteBuffer buffer) {
+        stageAt(0);
+        target = buffer;
+    }
+
+    void finish() {
         flush();
-        assert !out.hasRemaining() : out.remaining() + " bytes were measured but not written";
-        out = NOWHERE;
+        target = null;
     }
 
-    @Override
-    public void varint(int field, long value) {
+    /** Returns the starting offset plus the bytes added since. */
+    long end() {
+        return flushed + position;
+    }
+
+    /** Returns whether {@link #staged} holds all that was added. */
+    boolean isStaged() {
+        return flushed == 0;
+    }
+
+    byte[] staged() {
+        return staged;
+    }
+
+    /** Adds a uint64, int64, enum or bool. */
+    void varint(int field, long value) {
         if (value != 0) {
             tag(field, WireFormat.WIRETYPE_VARINT);
             number(value);
         }
     }
 
-    @Override
-    public void fixed64(int field, long value) {
+    void bool(int field, boolean value) {
+        varint(field, value ? 1 : 0);
+    }
+
+    void fixed64(int field, long value) {
         if (value != 0) {
             tag(field, WireFormat.WIRETYPE_FIXED64);
-            flush();
-            // The buffer belongs to Netty, which expects it to stay big-endian.
-            out.putLong(Long.reverseBytes(value));
+            FIXED64.set(staged, position, value);
+            position += Long.BYTES;
         }
     }
 
-    @Override
-    public void payload(int field, Payload value) {
+    void payload(int field, Payload value) {
         if (value.size() != 0) {
-            tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            number(value.size());
+            nested(field, value.size());
             raw(value);
         }
     }
 
-    @Override
-    public void nested(int field, int size) {
+    /** Adds the tag and length of a nested message, even an empty one. Its fields follow. */
+    void nested(int field, int size) {
         tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
         number(size);
     }
 
-    @Override
-    public void raw(Payload fields) {
+    /** Adds fields that are already encoded. */
+    void raw(Payload fields) {
+        int size = fields.size();
+        if (size <= STAGED_BYTES - position) {
+            fields.writeTo(stagedView, position, 0, size);
+            position += size;
+            return;
+        }
         flush();
-        fields.writeTo(out);
+        flushed += size;
+        if (target != null) {
+            fields.writeTo(target);
+        }
+    }
+
+    /** Counts a nested message and returns true if its fields need not be added to measure it. */
+    boolean countsNested(int field, int size) {
+        if (target != null || isStaged()) {
+            return false;
+        }
+        flushed += sizeOfNested(field, size);
+        return true;
+    }
+
+    static int sizeOfNested(int field, int size) {
+        return (field < 16 ? 1 : 2) + sizeOfVarint(size) + size;
+    }
+
+    /** Each byte holds seven bits, so a negative value takes ten bytes. */
+    static int sizeOfVarint(long value) {
+        return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
     private void tag(int field, int type) {
-        if (pendingBytes > pending.length - MAX_FIELD_BYTES) {
+        if (position > STAGED_BYTES) {
             flush();
         }
         number((long) field << 3 | type);
@@ -77,17 +140,20 @@ final class FieldWriter implements FieldSink {
 
     private void number(long value) {
         long rest = value;
-        int at = pendingBytes;
+        int at = position;
         while ((rest & ~0x7FL) != 0) {
-            pending[at++] = (byte) (rest | 0x80);
+            staged[at++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        pending[at] = (byte) rest;
-        pendingBytes = at + 1;
+        staged[at] = (byte) rest;
+        position = at + 1;
     }
 
     private void flush() {
-        out.put(pending, 0, pendingBytes);
-        pendingBytes = 0;
+        if (target != null) {
+            target.put(staged, 0, position);
+        }
+        flushed += position;
+        position = 0;
     }
 }

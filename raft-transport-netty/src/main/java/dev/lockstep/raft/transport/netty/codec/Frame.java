@@ -52,7 +52,7 @@ public sealed interface Frame {
         }
     }
 
-    /** The next bytes of the connection's nested stream of frames. */
+    /** The next bytes of the connection's nested stream of frames, valid until the next frame. */
     record Fragment(ByteBuffer bytes) implements Frame {}
 
     /** A refused handshake. The codec truncates and sanitizes its text for logging. */

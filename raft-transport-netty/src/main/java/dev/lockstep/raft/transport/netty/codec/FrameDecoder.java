@@ -1,6 +1,5 @@
 package dev.lockstep.raft.transport.netty.codec;
 
-import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.NodeId;
@@ -8,16 +7,12 @@ import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decodes frames. Payloads share the frame's array, which must not be modified afterwards. Not
- * thread-safe.
- */
+/** Decodes frames. Not thread-safe. */
 public final class FrameDecoder {
     private static final int GROUP_TAG = 1 << 3 | WireFormat.WIRETYPE_FIXED64;
     private static final int INCARNATION_HIGH_TAG = 2 << 3 | WireFormat.WIRETYPE_FIXED64;
@@ -35,7 +30,7 @@ public final class FrameDecoder {
     /**
      * Decodes one frame.
      *
-     * @param bytes the frame without its length prefix
+     * @param bytes the frame without its length prefix. Payloads share this array
      * @param sender the node identified by the handshake; null if envelopes are not allowed
      * @return one item, or several envelopes. An envelope with unknown content becomes a {@link
      *     Frame.Unknown} and does not affect the others
@@ -43,60 +38,69 @@ public final class FrameDecoder {
      * @throws IllegalArgumentException if a field has an invalid value
      */
     public List<Frame> decode(byte[] bytes, @Nullable NodeId sender) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(bytes);
+        FrameInput in = FrameInput.of(bytes);
         List<Frame> items = new ArrayList<>(1);
-        boolean takesMore = true;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
-            int field = tag >>> 3;
-            if ((tag & 7) != WireFormat.WIRETYPE_LENGTH_DELIMITED
-                    || field > Wire.Frame.FRAGMENT_FIELD_NUMBER) {
-                in.skipField(tag);
-                continue;
-            }
-            boolean isEnvelope = field == FrameEncoder.ENVELOPE;
-            if (!items.isEmpty() && !(takesMore && isEnvelope)) {
+        do {
+            items.add(next(in, sender));
+        } while (!in.isAtEnd());
+        return items;
+    }
+
+    /**
+     * Decodes the next item of a frame, and fails as {@link #decode} does. More items follow until
+     * {@link FrameInput#isAtEnd}.
+     */
+    public Frame next(FrameInput in, @Nullable NodeId sender) throws IOException {
+        int field = nextField(in);
+        if (field == 0) {
+            return new Frame.Unknown("a frame of an unknown kind");
+        }
+        int frameBytes = in.enter();
+        int end = in.limit();
+        Frame item;
+        try {
+            item = content(field, in, sender);
+        } catch (UnknownContentException e) {
+            item = new Frame.Unknown(String.valueOf(e.getMessage()));
+        }
+        in.resume(end, frameBytes); // unknown content may have been left at any depth
+        int following = nextField(in);
+        if (following != 0) {
+            if (field != FrameEncoder.ENVELOPE
+                    || following != FrameEncoder.ENVELOPE
+                    || frameBytes > FrameEncoder.MAX_SHARED_FRAME_BYTES) {
                 throw new IOException("multiple items in a frame that may hold only one");
             }
-            takesMore = isEnvelope && bytes.length <= FrameEncoder.MAX_SHARED_FRAME_BYTES;
-            items.add(part(field, in, bytes, sender));
+            in.resume(end, frameBytes);
         }
-        return items.isEmpty() ? List.of(new Frame.Unknown("a frame of an unknown kind")) : items;
+        return item;
     }
 
-    private Frame part(int field, CodedInputStream in, byte[] bytes, @Nullable NodeId sender)
-            throws IOException {
-        int size = in.readRawVarint32();
-        int outer = in.pushLimit(size);
-        int end = in.getTotalBytesRead() + size;
-        Frame part;
-        try {
-            part = content(field, in, bytes, sender);
-        } catch (UnknownContentException e) {
-            part = new Frame.Unknown(String.valueOf(e.getMessage()));
+    /** Reads up to the length of the next known field. Returns its number, or 0 at the end. */
+    private static int nextField(FrameInput in) throws IOException {
+        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+            if ((tag & 7) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+                    && tag >>> 3 <= Wire.Frame.FRAGMENT_FIELD_NUMBER) {
+                return tag >>> 3;
+            }
+            in.skipField();
         }
-        in.popLimit(outer);
-        in.skipRawBytes(end - in.getTotalBytesRead()); // unknown content may be partly unread
-        return part;
+        return 0;
     }
 
-    private Frame content(int field, CodedInputStream in, byte[] bytes, @Nullable NodeId sender)
-            throws IOException {
+    private Frame content(int field, FrameInput in, @Nullable NodeId sender) throws IOException {
         return switch (field) {
-            case Wire.Frame.HELLO_FIELD_NUMBER -> HandshakeFrames.hello(in);
-            case Wire.Frame.HELLO_ACK_FIELD_NUMBER -> HandshakeFrames.helloAck(in);
-            case Wire.Frame.REFUSAL_FIELD_NUMBER -> HandshakeFrames.refusal(in);
-            case FrameEncoder.ENVELOPE -> new Frame.Data(envelope(in, bytes, sender));
-            case Wire.Frame.PING_FIELD_NUMBER -> HandshakeFrames.ping(in);
-            case Wire.Frame.PONG_FIELD_NUMBER -> HandshakeFrames.pong(in);
-            default ->
-                    new Frame.Fragment(
-                            ByteBuffer.wrap(
-                                    bytes, in.getTotalBytesRead(), in.getBytesUntilLimit()));
+            case Wire.Frame.HELLO_FIELD_NUMBER -> HandshakeFrames.hello(in.rest());
+            case Wire.Frame.HELLO_ACK_FIELD_NUMBER -> HandshakeFrames.helloAck(in.rest());
+            case Wire.Frame.REFUSAL_FIELD_NUMBER -> HandshakeFrames.refusal(in.rest());
+            case FrameEncoder.ENVELOPE -> new Frame.Data(envelope(in, sender));
+            case Wire.Frame.PING_FIELD_NUMBER -> HandshakeFrames.ping(in.rest());
+            case Wire.Frame.PONG_FIELD_NUMBER -> HandshakeFrames.pong(in.rest());
+            default -> new Frame.Fragment(in.view());
         };
     }
 
-    private Envelope envelope(CodedInputStream in, byte[] bytes, @Nullable NodeId sender)
-            throws IOException {
+    private Envelope envelope(FrameInput in, @Nullable NodeId sender) throws IOException {
         if (sender == null) {
             throw new IOException("an envelope before the handshake");
         }
@@ -106,19 +110,19 @@ public final class FrameDecoder {
         Message message = null;
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             switch (tag) {
-                case GROUP_TAG -> group = in.readRawLittleEndian64();
-                case INCARNATION_HIGH_TAG -> high = in.readRawLittleEndian64();
-                case INCARNATION_LOW_TAG -> low = in.readRawLittleEndian64();
+                case GROUP_TAG -> group = in.readFixed64();
+                case INCARNATION_HIGH_TAG -> high = in.readFixed64();
+                case INCARNATION_LOW_TAG -> low = in.readFixed64();
                 default -> {
                     MessageFormat<?> format = format(tag);
                     if (format == null) {
-                        in.skipField(tag);
+                        in.skipField();
                     } else if (message != null) {
                         throw new IOException("multiple messages in one envelope");
                     } else {
-                        int outer = in.pushLimit(in.readRawVarint32());
-                        message = format.read(in, bytes);
-                        in.popLimit(outer);
+                        int outer = in.enter();
+                        message = format.read(in);
+                        in.leave(outer);
                     }
                 }
             }

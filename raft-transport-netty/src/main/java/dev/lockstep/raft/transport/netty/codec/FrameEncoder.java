@@ -5,11 +5,12 @@ import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.UUID;
 
 /**
- * Encodes envelopes as frames, directly into the socket's buffer. Call {@link #measure}, then
- * {@link #write} with a buffer that has that much space. Not thread-safe.
+ * Encodes envelopes as frames. Call {@link #measure}, then {@link #write} with a buffer that has
+ * that much space. Not thread-safe.
  */
 public final class FrameEncoder {
     /** The size of a frame's length prefix. */
@@ -21,13 +22,19 @@ public final class FrameEncoder {
     /** The size limit of a frame that holds several envelopes. */
     public static final int MAX_SHARED_FRAME_BYTES = 32 * 1024;
 
-    private final MessageFormats formats;
-    private final FieldSizer sizes = new FieldSizer();
-    private final FieldWriter bytes = new FieldWriter();
+    /** The space before a staged message, for the fields of its frame and envelope. */
+    private static final int MESSAGE_OFFSET = 48;
 
-    private long messageSize;
-    private long envelopeSize;
-    private long frameSize;
+    private final MessageFormats formats;
+    private final FieldWriter out = new FieldWriter();
+
+    private int messageField;
+    private int messageSize;
+    private int envelopeSize;
+    private int frameSize;
+
+    /** Where the measured frame begins in the writer's array, or -1 if it did not fit. */
+    private int stagedAt;
 
     public FrameEncoder(MessageFormats formats) {
         this.formats = formats;
@@ -39,30 +46,34 @@ public final class FrameEncoder {
     public long measure(Envelope envelope) {
         Message message = envelope.message();
         MessageFormats.Numbered<Message> numbered = formats.of(message);
-        sizes.reset();
-        numbered.format().write(message, sizes);
-        messageSize = sizes.size();
-        if (messageSize > Integer.MAX_VALUE / 2) {
-            return messageSize; // exceeds every frame limit, so it is never written
+        out.stageAt(MESSAGE_OFFSET);
+        numbered.format().write(message, out);
+        long size = out.end() - MESSAGE_OFFSET;
+        if (size > Integer.MAX_VALUE / 2) {
+            return size; // exceeds every frame limit, so it is never written
         }
-
-        sizes.reset();
-        writeHead(envelope, sizes);
-        sizes.nested(numbered.field(), (int) messageSize);
-        envelopeSize = sizes.size() + messageSize;
-
-        sizes.reset();
-        sizes.nested(ENVELOPE, (int) envelopeSize);
-        frameSize = sizes.size() + envelopeSize;
-        return HEADER_BYTES + frameSize;
+        UUID incarnation = envelope.from().incarnation();
+        messageField = numbered.field();
+        messageSize = (int) size;
+        envelopeSize =
+                sizeOfFixed64(envelope.group())
+                        + sizeOfFixed64(incarnation.getMostSignificantBits())
+                        + sizeOfFixed64(incarnation.getLeastSignificantBits())
+                        + FieldWriter.sizeOfNested(messageField, messageSize);
+        frameSize = FieldWriter.sizeOfNested(ENVELOPE, envelopeSize);
+        stagedAt = out.isStaged() ? MESSAGE_OFFSET + messageSize - frameSize : -1;
+        if (stagedAt >= 0) {
+            out.stageAt(stagedAt);
+            writeHead(envelope);
+            assert out.end() == MESSAGE_OFFSET : "the envelope's fields end at " + out.end();
+        }
+        return (long) HEADER_BYTES + frameSize;
     }
 
     /** Appends the frame of the envelope that was measured last. */
     public void write(Envelope envelope, ByteBuf target) {
-        int start = target.writerIndex();
-        target.setInt(start, (int) frameSize);
-        write(envelope, target.internalNioBuffer(start + HEADER_BYTES, (int) frameSize));
-        target.writerIndex(start + HEADER_BYTES + (int) frameSize);
+        target.writeInt(frameSize);
+        append(envelope, target);
     }
 
     /**
@@ -70,40 +81,55 @@ public final class FrameEncoder {
      * {@code start}. This takes {@link #HEADER_BYTES} less than the measured size.
      */
     public void extend(Envelope envelope, ByteBuf target, int start) {
-        int end = target.writerIndex();
-        target.setInt(start, target.getInt(start) + (int) frameSize);
-        write(envelope, target.internalNioBuffer(end, (int) frameSize));
-        target.writerIndex(end + (int) frameSize);
+        target.setInt(start, target.getInt(start) + frameSize);
+        append(envelope, target);
+    }
+
+    private void append(Envelope envelope, ByteBuf target) {
+        if (stagedAt >= 0) {
+            target.writeBytes(out.staged(), stagedAt, frameSize);
+        } else {
+            int end = target.writerIndex();
+            write(envelope, target.internalNioBuffer(end, frameSize));
+            target.writerIndex(end + frameSize);
+        }
     }
 
     /** Writes the frame without its length prefix, into a buffer of exactly that size. */
     public void write(Envelope envelope, ByteBuffer target) {
-        Message message = envelope.message();
-        MessageFormats.Numbered<Message> numbered = formats.of(message);
-        bytes.to(target);
-        bytes.nested(ENVELOPE, (int) envelopeSize);
-        writeHead(envelope, bytes);
-        bytes.nested(numbered.field(), (int) messageSize);
-        numbered.format().write(message, bytes);
-        bytes.done();
+        if (stagedAt >= 0) {
+            target.put(out.staged(), stagedAt, frameSize);
+            return;
+        }
+        out.streamTo(target);
+        try {
+            writeHead(envelope);
+            formats.of(envelope.message()).format().write(envelope.message(), out);
+        } finally {
+            out.finish();
+        }
+        assert !target.hasRemaining() : target.remaining() + " bytes were measured but not written";
     }
 
     /** Returns the bytes that precede a fragment's content, including the length prefix. */
     public byte[] fragmentHeader(int contentBytes) {
-        sizes.reset();
-        sizes.nested(Wire.Frame.FRAGMENT_FIELD_NUMBER, contentBytes);
-        int fieldBytes = (int) sizes.size();
-        byte[] header = new byte[HEADER_BYTES + fieldBytes];
-        bytes.to(ByteBuffer.wrap(header).putInt(fieldBytes + contentBytes));
-        bytes.nested(Wire.Frame.FRAGMENT_FIELD_NUMBER, contentBytes);
-        bytes.done();
+        out.stageAt(HEADER_BYTES);
+        out.nested(Wire.Frame.FRAGMENT_FIELD_NUMBER, contentBytes);
+        byte[] header = Arrays.copyOf(out.staged(), (int) out.end());
+        ByteBuffer.wrap(header).putInt(header.length - HEADER_BYTES + contentBytes);
         return header;
     }
 
-    private static void writeHead(Envelope envelope, FieldSink out) {
+    private void writeHead(Envelope envelope) {
         UUID incarnation = envelope.from().incarnation();
+        out.nested(ENVELOPE, envelopeSize);
         out.fixed64(1, envelope.group());
         out.fixed64(2, incarnation.getMostSignificantBits());
         out.fixed64(3, incarnation.getLeastSignificantBits());
+        out.nested(messageField, messageSize);
+    }
+
+    private static int sizeOfFixed64(long value) {
+        return value == 0 ? 0 : 1 + Long.BYTES;
     }
 }

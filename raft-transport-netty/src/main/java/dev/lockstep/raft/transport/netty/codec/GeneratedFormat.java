@@ -19,7 +19,7 @@ final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
 
     /** Implements {@link MessageFormat#read}. */
     interface Decoder<M> {
-        M read(CodedInputStream in, byte[] frame) throws IOException;
+        M read(FrameInput in) throws IOException;
     }
 
     GeneratedFormat(
@@ -36,7 +36,7 @@ final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
         // Retained unknown fields could take many times the memory of their frame.
         Parser<W> parser = DiscardUnknownFieldsParser.wrap(new WholeMessageParser<>(prototype));
         return new GeneratedFormat<>(
-                prototype, toWire, (in, frame) -> fromWire.apply(parser.parsePartialFrom(in)));
+                prototype, toWire, in -> fromWire.apply(parser.parsePartialFrom(in.rest())));
     }
 
     /**
@@ -51,20 +51,20 @@ final class GeneratedFormat<M extends Message> implements MessageFormat<M> {
         return new GeneratedFormat<>(
                 prototype,
                 toWire,
-                (in, frame) -> {
-                    fields.read(in, frame);
+                in -> {
+                    fields.read(in);
                     return reader.read(fields);
                 });
     }
 
     @Override
-    public void write(M message, FieldSink out) {
+    public void write(M message, FieldWriter out) {
         out.raw(Payload.wrap(toWire.apply(message).toByteArray()));
     }
 
     @Override
-    public M read(CodedInputStream in, byte[] frame) throws IOException {
-        return decoder.read(in, frame);
+    public M read(FrameInput in) throws IOException {
+        return decoder.read(in);
     }
 
     /**

@@ -226,7 +226,7 @@ final class HandWrittenFormats {
                 HandWrittenFormats::readCompressedChunk);
     }
 
-    private static void writeSnapshotId(SnapshotId id, FieldSink out) {
+    private static void writeSnapshotId(SnapshotId id, FieldWriter out) {
         out.varint(1, id.position().term());
         out.varint(2, id.position().index());
         out.varint(3, id.bytes());

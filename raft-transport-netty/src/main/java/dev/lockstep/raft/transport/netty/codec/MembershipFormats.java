@@ -33,7 +33,7 @@ final class MembershipFormats {
                 new GeneratedFormat<>(
                         Wire.FoundingState.getDefaultInstance(),
                         MembershipFormats::toWire,
-                        (in, frame) -> fromWire(Wire.FoundingState.parseFrom(in))));
+                        in -> fromWire(Wire.FoundingState.parseFrom(in.rest()))));
         // An action that is not UTF-8 is unknown; the generated parser would call it malformed.
         formats.add(
                 Wire.Envelope.REQUEST_CHANGE_FIELD_NUMBER,

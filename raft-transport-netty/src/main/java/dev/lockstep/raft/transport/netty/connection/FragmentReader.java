@@ -1,6 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameInput;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 
@@ -29,7 +30,7 @@ final class FragmentReader extends FrameReader {
     }
 
     @Override
-    void frame(ChannelHandlerContext ctx, byte[] frame) {
+    void frame(ChannelHandlerContext ctx, FrameInput frame) {
         connection.frame(ctx, frame);
         if (connection.isStopped()) {
             stop();

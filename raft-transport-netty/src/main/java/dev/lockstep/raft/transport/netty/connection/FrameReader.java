@@ -2,6 +2,8 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
+import dev.lockstep.raft.transport.netty.codec.FrameEncoder;
+import dev.lockstep.raft.transport.netty.codec.FrameInput;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -9,17 +11,21 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Splits a byte stream into frames, each prefixed with its unsigned 32-bit big-endian length. Each
- * frame is copied once, into its own array, however the stream is fragmented.
+ * frame is copied into one array, however the stream is fragmented.
  */
 abstract class FrameReader extends ChannelInboundHandlerAdapter {
     private final byte[] prefix;
     private int prefixSeen;
     private int header;
     private int headerSeen;
-    private byte @Nullable [] body;
+    private @Nullable FrameInput body;
+    private int bodyBytes;
     private int bodySeen;
     private int maxBytes;
     private boolean stopped;
+
+    /** Receives all small frames; null until {@link #reuseArray}. */
+    private @Nullable FrameInput reused;
 
     /** Holds the size of a frame that has arrived in part; null until {@link #chargeTo}. */
     private MemoryBudget.@Nullable Account memory;
@@ -33,8 +39,8 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         this.maxBytes = maxBytes;
     }
 
-    /** Handles a complete frame, without its length prefix. The callee owns the array. */
-    abstract void frame(ChannelHandlerContext ctx, byte[] frame);
+    /** Handles a complete frame, without its length prefix. It is valid until the call returns. */
+    abstract void frame(ChannelHandlerContext ctx, FrameInput frame);
 
     /** Handles a malformed frame or a wrong prefix. Must call {@link #stop}. */
     abstract void malformed(ChannelHandlerContext ctx, String why);
@@ -49,6 +55,11 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
     /** Charges partly received frames from now on. A stream has at most one, so it never waits. */
     final void chargeTo(MemoryBudget budget) {
         memory = budget.account(MemoryUse.INCOMING);
+    }
+
+    /** Stops allocating an array for each small frame. Call it only for an accepted peer. */
+    final void reuseArray() {
+        reused = FrameInput.reusable(FrameEncoder.MAX_SHARED_FRAME_BYTES);
     }
 
     /** Discards all further input. */
@@ -80,7 +91,7 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         } finally {
             in.release();
             if (memory != null) {
-                memory.set(body == null ? 0 : body.length);
+                memory.set(body == null ? 0 : bodyBytes);
             }
         }
     }
@@ -109,18 +120,26 @@ abstract class FrameReader extends ChannelInboundHandlerAdapter {
         } else if (length > maxBytes) {
             oversize(ctx, length, maxBytes);
         } else {
-            body = new byte[(int) length];
+            bodyBytes = (int) length;
             bodySeen = 0;
+            boolean isSmall = bodyBytes <= FrameEncoder.MAX_SHARED_FRAME_BYTES;
+            readBody(
+                    ctx,
+                    in,
+                    reused != null && isSmall ? reused : FrameInput.of(new byte[bodyBytes]));
         }
     }
 
-    private void readBody(ChannelHandlerContext ctx, ByteBuf in, byte[] frame) {
-        int size = Math.min(in.readableBytes(), frame.length - bodySeen);
-        in.readBytes(frame, bodySeen, size);
+    private void readBody(ChannelHandlerContext ctx, ByteBuf in, FrameInput frame) {
+        int size = Math.min(in.readableBytes(), bodyBytes - bodySeen);
+        in.readBytes(frame.array(), bodySeen, size);
         bodySeen += size;
-        if (bodySeen == frame.length) {
-            body = null;
-            frame(ctx, frame);
+        if (bodySeen < bodyBytes) {
+            body = frame;
+            return;
         }
+        body = null;
+        frame.reset(bodyBytes);
+        frame(ctx, frame);
     }
 }

@@ -188,6 +188,7 @@ final class InboundConnection extends PeerConnection {
         peer = node;
         host.receiveDelays.put(node, delay);
         raiseLimit(host.options.maxFrameBytes());
+        reuseArray();
         chargeTo(host.memory);
         fragments.chargeTo(host.memory);
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);

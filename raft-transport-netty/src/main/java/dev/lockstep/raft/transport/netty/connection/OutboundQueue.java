@@ -78,6 +78,11 @@ final class OutboundQueue {
     private boolean probeFollows; // once the remainder is written
     private FrameLane remainderLane;
 
+    /** Whether a log frame was queued since the last flush. Only the first reads the clock. */
+    private volatile boolean batchStarted;
+
+    private long batchNanos;
+
     private boolean discarded;
     private long logBeforeSnapshot; // log bytes written while a snapshot chunk waits
 
@@ -160,7 +165,13 @@ final class OutboundQueue {
         }
         encoder.write(envelope, buffer);
         extendsLastFrame |= lane == control;
-        window.queued(Lane.of(envelope.message()), size, System.nanoTime());
+        if (lane == log) {
+            if (!batchStarted) {
+                batchStarted = true;
+                batchNanos = System.nanoTime();
+            }
+            window.queued(Lane.LOG, size, batchNanos);
+        }
         return true;
     }
 
@@ -204,6 +215,9 @@ final class OutboundQueue {
 
     /** Starts writing the queued frames. Writing continues as the socket accepts them. */
     void flush() {
+        if (batchStarted) {
+            batchStarted = false;
+        }
         boolean any = false;
         while (mayWrite() && writeNext()) {
             any = true;

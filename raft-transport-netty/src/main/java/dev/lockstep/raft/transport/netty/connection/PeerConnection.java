@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.LogText;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.spi.HostIdentity;
 import dev.lockstep.raft.transport.netty.codec.Frame;
+import dev.lockstep.raft.transport.netty.codec.FrameInput;
 import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.platform.TransportLog;
 import dev.lockstep.raft.transport.netty.tls.TlsManager;
@@ -19,7 +20,6 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
@@ -65,20 +65,20 @@ abstract class PeerConnection extends FrameReader {
     }
 
     @Override
-    final void frame(ChannelHandlerContext ctx, byte[] bytes) {
-        List<Frame> held;
-        try {
-            held = host.decoder.decode(bytes, sender());
-        } catch (IOException | IllegalArgumentException e) {
-            malformed(ctx, String.valueOf(e.getMessage()));
-            return;
-        }
-        for (int i = 0; i < held.size(); i++) {
-            if (!handle(ctx, held.get(i))) {
+    final void frame(ChannelHandlerContext ctx, FrameInput in) {
+        do {
+            Frame item;
+            try {
+                item = host.decoder.next(in, sender());
+            } catch (IOException | IllegalArgumentException e) {
+                malformed(ctx, String.valueOf(e.getMessage()));
+                return;
+            }
+            if (!handle(ctx, item)) {
                 malformed(ctx, "an unexpected frame");
                 return;
             }
-        }
+        } while (!in.isAtEnd());
     }
 
     final void expectHandshake(ChannelHandlerContext ctx) {
