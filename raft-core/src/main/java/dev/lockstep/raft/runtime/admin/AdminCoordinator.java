@@ -41,14 +41,11 @@ public final class AdminCoordinator {
     private RaftOptions options;
     private final ReplicaId self;
     private final Consumer<Event> core;
-    private final PendingTransfers transfers = new PendingTransfers();
     private final BiPredicate<ReplicaId, Message> network;
     private final GroupView view;
     private final Supplier<Map<NodeId, Boolean>> connections;
-    private final PendingChanges changes = new PendingChanges();
-    private final ForwardedChanges requested = new ForwardedChanges();
-    private final List<Waiter<NodeId>> awaitingLeader = new ArrayList<>();
-    private final VoterWaiters awaitingVoter = new VoterWaiters();
+    private @Nullable Requests requests;
+    private @Nullable List<Waiter<NodeId>> awaitingLeader;
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
 
@@ -77,20 +74,46 @@ public final class AdminCoordinator {
         this.connections = connections;
     }
 
+    /** Created on first use, because most replicas never see such a request. */
+    private static final class Requests {
+        final PendingTransfers transfers = new PendingTransfers();
+        final PendingChanges changes = new PendingChanges();
+        final ForwardedChanges requested = new ForwardedChanges();
+        final VoterWaiters awaitingVoter = new VoterWaiters();
+    }
+
+    private Requests requests() {
+        if (requests == null) {
+            requests = new Requests();
+        }
+        return requests;
+    }
+
+    private List<Waiter<NodeId>> takeAwaitingLeader() {
+        List<Waiter<NodeId>> taken = awaitingLeader;
+        awaitingLeader = null;
+        return taken == null ? List.of() : taken;
+    }
+
     // ---- requests ----
 
     public void awaitLeader(Waiter<NodeId> waiter) {
+        if (awaitingLeader == null) {
+            awaitingLeader = new ArrayList<>();
+        }
         Waiter.sweep(awaitingLeader, each -> each);
         awaitingLeader.add(waiter);
     }
 
     public void awaitVoter(NodeId node, Waiter<Configuration> waiter) {
-        awaitingVoter.add(node, changes.completedIndex(), view.configuration(), waiter);
+        requests()
+                .awaitingVoter
+                .add(node, requests().changes.completedIndex(), view.configuration(), waiter);
     }
 
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
     public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
-        long id = transfers.add(waiter);
+        long id = requests().transfers.add(waiter);
         core.accept(new Event.Transfer(id, target));
         // A leader that steps down learns the outcome only when a successor is elected, which may
         // never happen.
@@ -98,7 +121,7 @@ public final class AdminCoordinator {
                 host.clock().nanoTime() + options.electionTimeout().multipliedBy(2).toNanos();
         at(
                 Math.min(expiryNanos, untilNanos),
-                () -> transfers.unknown(id, "no successor was seen in time"));
+                () -> requests().transfers.unknown(id, "no successor was seen in time"));
     }
 
     /**
@@ -120,13 +143,13 @@ public final class AdminCoordinator {
                 Math.min(
                         options.electionTimeout().toNanos(),
                         options.proposalTimeout().toNanos() / 4);
-        changes.add(id, change, waiter, untilNanos - marginNanos);
+        requests().changes.add(id, change, waiter, untilNanos - marginNanos);
         if (stopped != null) {
-            changes.refused(id, "this replica has stopped: " + stopped);
+            requests().changes.refused(id, "this replica has stopped: " + stopped);
             return;
         }
         request(id);
-        at(untilNanos, () -> changes.abandon(id, deadlinePassed()));
+        at(untilNanos, () -> requests().changes.abandon(id, deadlinePassed()));
     }
 
     private String deadlinePassed() {
@@ -144,18 +167,24 @@ public final class AdminCoordinator {
      */
     public void changeFor(
             Ticket ticket, ReplyCompletion requester, long id, MembershipChange change) {
-        if (requested.isKnown(ticket, requester)) {
+        if (requests().requested.isKnown(ticket, requester)) {
             return;
         }
         if (role != Role.LEADER) {
             requester.notLeader();
             return;
         }
-        changes.add(id, change, requested.add(ticket, id, requester), host.clock().nanoTime());
+        requests()
+                .changes
+                .add(
+                        id,
+                        change,
+                        requests().requested.add(ticket, id, requester),
+                        host.clock().nanoTime());
         submit(id, change);
         host.after(
                 options.proposalTimeout().multipliedBy(3).dividedBy(4).toNanos(),
-                () -> changes.abandon(id, "the deadline passed"));
+                () -> requests().changes.abandon(id, "the deadline passed"));
     }
 
     /**
@@ -163,7 +192,7 @@ public final class AdminCoordinator {
      * the leader. A stalled node does not answer a probe, so it is never sent the change.
      */
     private void request(long id) {
-        MembershipChange change = changes.unsent(id);
+        MembershipChange change = requests().changes.unsent(id);
         if (change == null) {
             return;
         }
@@ -178,7 +207,7 @@ public final class AdminCoordinator {
     }
 
     private void submit(long id, MembershipChange change) {
-        changes.submittedLocally(id);
+        requests().changes.submittedLocally(id);
         core.accept(new Event.ChangeMembership(id, change));
     }
 
@@ -210,7 +239,7 @@ public final class AdminCoordinator {
                 id,
                 options.heartbeatInterval(),
                 () -> {
-                    if (changes.mayRetry(id, host.clock().nanoTime())) {
+                    if (requests().changes.mayRetry(id, host.clock().nanoTime())) {
                         request(id);
                     }
                 });
@@ -223,7 +252,7 @@ public final class AdminCoordinator {
                 options.electionTimeout(),
                 () -> {
                     if (network.test(to, request)) {
-                        changes.resent(request.id());
+                        requests().changes.resent(request.id());
                     }
                     resendLater(to, request);
                 });
@@ -231,11 +260,11 @@ public final class AdminCoordinator {
 
     /** Runs the action after the delay, unless the change has ended or has a later attempt. */
     private void unlessSuperseded(long id, Duration delay, Runnable action) {
-        int attempt = changes.startAttempt(id);
+        int attempt = requests().changes.startAttempt(id);
         host.after(
                 delay.toNanos(),
                 () -> {
-                    if (changes.isLatest(id, attempt)) {
+                    if (requests().changes.isLatest(id, attempt)) {
                         action.run();
                     }
                 });
@@ -248,26 +277,30 @@ public final class AdminCoordinator {
             return true;
         }
         boolean leads = reply.outcome() != ProposalReply.Outcome.NOT_LEADER;
-        if (!changes.acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
+        if (requests == null
+                || !requests.changes.acceptReply(reply.id(), from, leads ? reply.term() : 0)) {
             return false;
         }
         if (!leads) {
             String reason = reply.result().asString();
-            changes.postponed(
-                    reply.id(), reason.isEmpty() ? from.node() + " is not the leader" : reason);
+            requests()
+                    .changes
+                    .postponed(
+                            reply.id(),
+                            reason.isEmpty() ? from.node() + " is not the leader" : reason);
             requestLater(reply.id());
         } else {
-            changes.answered(reply);
+            requests().changes.answered(reply);
         }
         return true;
     }
 
     private void onProbeReply(ReplicaId from, long id, ProposalReply reply) {
-        MembershipChange change = changes.unsent(id);
+        MembershipChange change = requests().changes.unsent(id);
         if (change != null && reply.outcome() == ProposalReply.Outcome.DONE) {
             RequestChange request = new RequestChange(id, change);
             if (network.test(from, request)) {
-                changes.sent(id, from, reply.term());
+                requests().changes.sent(id, from, reply.term());
                 resendLater(from, request);
             }
         }
@@ -282,7 +315,7 @@ public final class AdminCoordinator {
     /** Records this replica's role and the leader, which is null if unknown. */
     public void leaderChanged(Role role, @Nullable ReplicaId leader) {
         this.role = role;
-        if (this.leader != null && !this.leader.equals(leader)) {
+        if (requests != null && this.leader != null && !this.leader.equals(leader)) {
             awaitLastReplies(this.leader);
         }
         this.leader = leader;
@@ -290,46 +323,60 @@ public final class AdminCoordinator {
             return;
         }
         NodeId node = leader.node();
-        if (role != Role.LEADER) {
-            transfers.succeeded(node);
+        if (requests != null) {
+            if (role != Role.LEADER) {
+                requests().transfers.succeeded(node);
+            }
+            // At once: a member's pending join must not outlive, and then undo, its later removal.
+            requests()
+                    .changes
+                    .retryable(host.clock().nanoTime())
+                    .forEach(id -> unlessSuperseded(id, Duration.ZERO, () -> request(id)));
         }
-        // At once: a member's pending join must not outlive, and then undo, its later removal.
-        changes.retryable(host.clock().nanoTime())
-                .forEach(id -> unlessSuperseded(id, Duration.ZERO, () -> request(id)));
-        awaitingLeader.forEach(waiter -> waiter.succeed(node));
-        awaitingLeader.clear();
+        takeAwaitingLeader().forEach(waiter -> waiter.succeed(node));
     }
 
     /** A leader that hands over still replies, but news of its successor can arrive first. */
     private void awaitLastReplies(ReplicaId former) {
-        List<Long> ids = changes.heldBy(former);
+        List<Long> ids = requests().changes.heldBy(former);
         if (!ids.isEmpty()) {
             host.after(
                     options.electionTimeout().toNanos(),
                     () -> {
                         if (!former.equals(leader)) {
-                            changes.leadershipLost(
-                                    ids, former, former + " was no longer the known leader");
+                            requests()
+                                    .changes
+                                    .leadershipLost(
+                                            ids,
+                                            former,
+                                            former + " was no longer the known leader");
                         }
                     });
         }
     }
 
     public void configurationChanged(Configuration now) {
-        awaitingVoter.configurationChanged(now);
+        if (requests != null) {
+            requests.awaitingVoter.configurationChanged(now);
+        }
     }
 
     public void transferAborted(Effect.TransferAborted effect) {
         if (effect.wasAsked()) {
-            transfers.unknown(effect.id(), effect.reason());
+            requests().transfers.unknown(effect.id(), effect.reason());
         } else {
-            transfers.aborted(
-                    effect.id(), NoLeaderCause.append(effect.reason(), view.noLeaderCause()));
+            requests()
+                    .transfers
+                    .aborted(
+                            effect.id(),
+                            NoLeaderCause.append(effect.reason(), view.noLeaderCause()));
         }
     }
 
     public void changeDone(Effect.ChangeDone effect) {
-        changes.done(effect.id(), new Configuration(effect.index(), effect.membership(), true));
+        requests()
+                .changes
+                .done(effect.id(), new Configuration(effect.index(), effect.membership(), true));
     }
 
     /**
@@ -339,34 +386,38 @@ public final class AdminCoordinator {
      */
     public void changeRefused(Effect.ChangeRefused effect) {
         if (!effect.passing()) {
-            changes.refused(effect.id(), effect.reason());
-        } else if (requested.returnToRequester(effect.id(), effect.reason())) {
-            changes.forget(effect.id());
+            requests().changes.refused(effect.id(), effect.reason());
+        } else if (requests().requested.returnToRequester(effect.id(), effect.reason())) {
+            requests().changes.forget(effect.id());
         } else {
-            changes.postponed(effect.id(), effect.reason());
+            requests().changes.postponed(effect.id(), effect.reason());
             requestLater(effect.id());
         }
     }
 
     public void leadershipLost() {
-        List<Long> ids = changes.heldBy(null);
+        List<Long> ids = requests == null ? List.of() : requests.changes.heldBy(null);
         if (!ids.isEmpty()) {
             // Deferred, because later effects of this turn may show that a change never started.
-            host.after(0, () -> changes.leadershipLost(ids, null, self + " lost its leadership"));
+            host.after(
+                    0,
+                    () ->
+                            requests()
+                                    .changes
+                                    .leadershipLost(ids, null, self + " lost its leadership"));
         }
     }
 
     /** Returns whether a leader is working on a change whose outcome this replica must report. */
     public boolean hasChangeInFlight() {
-        return changes.anyInFlight();
+        return requests != null && requests.changes.anyInFlight();
     }
 
     public void failAll(NotDone why) {
-        transfers.failAll(why);
-        changes.abandonAll(self + " stopped");
-        awaitingLeader.forEach(waiter -> waiter.fail(why));
-        awaitingLeader.clear();
-        awaitingVoter.failAll(why);
+        requests().transfers.failAll(why);
+        requests().changes.abandonAll(self + " stopped");
+        takeAwaitingLeader().forEach(waiter -> waiter.fail(why));
+        requests().awaitingVoter.failAll(why);
     }
 
     public void changeOptions(RaftOptions next) {

@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.PeerProgress;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * the core loop.
  */
 public final class CopyCountRequests {
-    private final Map<Long, Waiter<Integer>> pending = new HashMap<>();
+    /** Shared and empty until the first request. */
+    private Map<Long, Waiter<Integer>> pending = Collections.emptyMap();
 
     /**
      * Counts the leader's peers that have persisted the index. Excludes witnesses, which store no
@@ -33,6 +35,9 @@ public final class CopyCountRequests {
     }
 
     public void add(long id, Waiter<Integer> waiter) {
+        if (pending.isEmpty()) {
+            pending = new HashMap<>();
+        }
         pending.put(id, waiter);
     }
 

@@ -25,7 +25,6 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -64,12 +63,8 @@ public final class Applier {
     private AppliedState state = new AppliedState();
     private SessionMemory.@Nullable Share sessionMemory;
     private Runnable requestSnapshot = () -> {};
-    private final UnaryOperator<Payload> machineAtCurrent = this::runMachine;
 
-    /** The entry being applied. */
-    private @Nullable Entry current;
-
-    /** Whether that entry has reached the state machine. */
+    /** Whether the entry being applied has reached the state machine. */
     private boolean machineRan;
 
     /** Set after a failure. The state machine is not called again. */
@@ -86,7 +81,7 @@ public final class Applier {
     private long nextIndex;
 
     /** Completions of the current batch, held until the durable state machine commits it. */
-    private final List<Runnable> uncommitted = new ArrayList<>();
+    private final List<Runnable> uncommitted;
 
     private long uncommittedResultBytes;
 
@@ -117,6 +112,7 @@ public final class Applier {
         this.log = log;
         this.machine = machine;
         this.durable = durable;
+        this.uncommitted = durable == null ? List.of() : new ArrayList<>();
         this.appliedIndex = durable == null ? 0 : durable.reached().index();
         this.applyQueue = applyQueue;
         this.pacer = pacer;
@@ -130,15 +126,7 @@ public final class Applier {
         this.metrics = metrics;
         this.queries =
                 new QueryRunner(
-                        group,
-                        machine,
-                        durable,
-                        applyQueue,
-                        queryThreads,
-                        clock,
-                        load,
-                        () -> stopped,
-                        () -> appliedIndex);
+                        group, machine, durable, applyQueue, queryThreads, clock, load, this);
     }
 
     /**
@@ -152,6 +140,11 @@ public final class Applier {
         state = new AppliedState(share);
     }
 
+    /** Returns the last index reflected in the state machine. Called on the apply queue. */
+    long appliedIndex() {
+        return appliedIndex;
+    }
+
     public QueryRunner queries() {
         return queries;
     }
@@ -159,14 +152,40 @@ public final class Applier {
     /**
      * Returns the task that applies a batch of committed entries, for the apply queue.
      *
-     * @param waiting the proposal waiting for each entry, or null where there is none
+     * @param waiting the proposal waiting for each entry, or null where there is none; may be empty
+     *     if there is none at all
      */
     public Runnable batch(List<Entry> entries, @Nullable Proposal[] waiting) {
-        if (metrics == RaftMetrics.NONE) {
-            return () -> applyNow(entries, waiting, 0);
+        return new Batch(entries, waiting);
+    }
+
+    /** A batch is its own queue node, and passes the commands of its entries to the machine. */
+    private final class Batch extends ApplyQueue.Task implements UnaryOperator<Payload> {
+        final List<Entry> entries;
+        final @Nullable Proposal[] waiting;
+        final long submittedNanos = metrics == RaftMetrics.NONE ? 0 : clock.nanoTime();
+
+        /** The position in {@link #entries} of the entry being applied. */
+        int current;
+
+        Batch(List<Entry> entries, @Nullable Proposal[] waiting) {
+            this.entries = entries;
+            this.waiting = waiting;
         }
-        long submittedNanos = clock.nanoTime();
-        return () -> applyMeasured(entries, waiting, submittedNanos);
+
+        @Override
+        public void run() {
+            if (metrics == RaftMetrics.NONE) {
+                applyNow(this, 0);
+            } else {
+                applyMeasured(this);
+            }
+        }
+
+        @Override
+        public Payload apply(Payload command) {
+            return runMachine(entries.get(current), command);
+        }
     }
 
     /** Returns whether the state machine has ever published an event. Thread-safe. */
@@ -300,21 +319,22 @@ public final class Applier {
         log.error(LOG, "{}: internal error while applying entries", group, cause);
     }
 
-    private void applyNow(List<Entry> entries, @Nullable Proposal[] waiting, int from) {
+    private void applyNow(Batch batch, int from) {
         if (closed) {
             return;
         }
         try {
-            applyAll(entries, waiting, from);
+            applyAll(batch, from);
         } catch (Throwable e) {
             stopFor(e);
         }
         if (stopped) {
-            failAsUnknown(waiting);
+            failAsUnknown(batch.waiting);
         }
     }
 
-    private void applyAll(List<Entry> entries, @Nullable Proposal[] waiting, int from) {
+    private void applyAll(Batch batch, int from) {
+        List<Entry> entries = batch.entries;
         long first = entries.get(from).index();
         if (nextIndex != 0 && first != nextIndex) {
             throw new IllegalStateException(
@@ -323,10 +343,10 @@ public final class Applier {
         nextIndex = entries.get(entries.size() - 1).index() + 1;
         long startNanos = clock.nanoTime();
         for (int i = from; i < entries.size() && !stopped; i++) {
-            Proposal proposal = waiting[i];
+            Proposal proposal = batch.waiting.length == 0 ? null : batch.waiting[i];
             boolean pauses =
-                    load.resultSize().bytes() > 0
-                            && proposal != null
+                    proposal != null
+                            && load.resultSize().bytes() > 0
                             && pacer.shouldPause(proposal.completion.receiver());
             if (durable != null
                     && i > from
@@ -339,10 +359,11 @@ public final class Applier {
             if (pauses) {
                 int next = i;
                 nextIndex = entries.get(next).index();
-                pacer.pause(() -> applyNow(entries, waiting, next));
+                pacer.pause(() -> applyNow(batch, next));
                 return;
             }
-            applyEntry(entries.get(i), proposal);
+            batch.current = i;
+            applyEntry(entries.get(i), proposal, batch);
             startNanos = recordCost(startNanos);
             load.reached(entries.get(i).index());
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
@@ -389,16 +410,17 @@ public final class Applier {
         return now;
     }
 
-    private void applyMeasured(
-            List<Entry> entries, @Nullable Proposal[] waiting, long submittedNanos) {
+    private void applyMeasured(Batch batch) {
         long begunNanos = clock.nanoTime();
-        applyNow(entries, waiting, 0);
+        applyNow(batch, 0);
         metrics.applied(
-                group, begunNanos - submittedNanos, clock.nanoTime() - begunNanos, entries.size());
+                group,
+                begunNanos - batch.submittedNanos,
+                clock.nanoTime() - begunNanos,
+                batch.entries.size());
     }
 
-    private Payload runMachine(Payload command) {
-        Entry entry = Objects.requireNonNull(current);
+    private Payload runMachine(Entry entry, Payload command) {
         if (durable != null && durable.holds(entry.index())) {
             return durable.replayResult(entry);
         }
@@ -440,10 +462,10 @@ public final class Applier {
         uncommittedResultBytes = 0;
     }
 
-    private void applyEntry(Entry entry, @Nullable Proposal proposal) {
+    private void applyEntry(
+            Entry entry, @Nullable Proposal proposal, UnaryOperator<Payload> machineAtCurrent) {
         Payload result;
         try {
-            current = entry;
             if (durable != null) {
                 durable.clearObsolete();
             }

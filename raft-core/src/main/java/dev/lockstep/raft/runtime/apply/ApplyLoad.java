@@ -1,6 +1,6 @@
 package dev.lockstep.raft.runtime.apply;
 
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 
 /**
  * Measures a group's state machine: what its commands cost, and whether it is busy or stuck. The
@@ -13,15 +13,24 @@ public final class ApplyLoad {
     /** The same for a snapshot, restore, commit or state hash, and for a wait for the thread. */
     private static final long LONG_GRACE_NANOS = 8_000_000_000L;
 
+    private static final AtomicLongFieldUpdater<ApplyLoad> BUSY_UNTIL =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "busyUntilNanos");
+    private static final AtomicLongFieldUpdater<ApplyLoad> INDEX =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "index");
+    private static final AtomicLongFieldUpdater<ApplyLoad> COMMANDS =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "commands");
+    private static final AtomicLongFieldUpdater<ApplyLoad> SPENT =
+            AtomicLongFieldUpdater.newUpdater(ApplyLoad.class, "spentNanos");
+
     private final CostEstimate cost = new CostEstimate();
 
     private final ResultSize resultSize = new ResultSize();
 
     // Written for every command, so without a fence.
-    private final AtomicLong busyUntilNanos = new AtomicLong();
-    private final AtomicLong index = new AtomicLong();
-    private final AtomicLong commands = new AtomicLong();
-    private final AtomicLong spentNanos = new AtomicLong();
+    private volatile long busyUntilNanos;
+    private volatile long index;
+    private volatile long commands;
+    private volatile long spentNanos;
 
     private volatile long commitNanos;
     private volatile boolean capturing;
@@ -36,12 +45,12 @@ public final class ApplyLoad {
 
     /** Records that a call has ended or is about to start. */
     void progressed(long nowNanos) {
-        busyUntilNanos.lazySet(nowNanos + CALL_GRACE_NANOS + 2 * cost.nanos(nowNanos));
+        BUSY_UNTIL.lazySet(this, nowNanos + CALL_GRACE_NANOS + 2 * cost.nanos(nowNanos));
     }
 
     /** Records the start of a step that may take seconds. */
     void longStepStarted(long nowNanos) {
-        busyUntilNanos.lazySet(nowNanos + LONG_GRACE_NANOS);
+        BUSY_UNTIL.lazySet(this, nowNanos + LONG_GRACE_NANOS);
     }
 
     void capturing(boolean now) {
@@ -70,8 +79,8 @@ public final class ApplyLoad {
         queriedNanos -= forQueries;
         long total = nanos + forGroups + forQueries;
         cost.record(total, nowNanos);
-        spentNanos.lazySet(spentNanos.get() + total);
-        commands.lazySet(commands.get() + 1);
+        SPENT.lazySet(this, spentNanos + total);
+        COMMANDS.lazySet(this, commands + 1);
         progressed(nowNanos);
     }
 
@@ -81,12 +90,12 @@ public final class ApplyLoad {
      */
     void committed(long nanos) {
         commitNanos = nanos;
-        spentNanos.lazySet(spentNanos.get() + nanos);
+        SPENT.lazySet(this, spentNanos + nanos);
     }
 
     /** Returns whether pending work is progressing, or has not yet taken unusually long. */
     public boolean isBusy(long nowNanos) {
-        return nowNanos - busyUntilNanos.get() < 0;
+        return nowNanos - busyUntilNanos < 0;
     }
 
     boolean isBusyCapturing(long nowNanos) {
@@ -104,21 +113,21 @@ public final class ApplyLoad {
     }
 
     void reached(long entryIndex) {
-        index.lazySet(entryIndex);
+        INDEX.lazySet(this, entryIndex);
     }
 
     /** Returns the last index applied. The core learns it only at the end of a batch. */
     long index() {
-        return index.get();
+        return index;
     }
 
     long commands() {
-        return commands.get();
+        return commands;
     }
 
     /** Returns the total cost of all commands and commits. */
     long spentNanos() {
-        return spentNanos.get();
+        return spentNanos;
     }
 
     long lastCommitNanos() {

@@ -2,9 +2,7 @@ package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.Clock;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -24,18 +22,24 @@ public final class ApplyQueue implements Executor {
     private static final int LONG_TURNS_WHEN_SLOW = 3;
 
     private final GroupId group;
-    private final ConcurrentLinkedQueue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** Whether the queue is scheduled or running. */
-    private final AtomicBoolean isDue = new AtomicBoolean();
+    // The queued tasks. Guarded by this.
+    private @Nullable Task first;
+    private @Nullable Task last;
+
+    /** Whether the queue is scheduled, running or paused. Guarded by this. */
+    private boolean isDue;
 
     private final Clock clock;
     private final QueryLoops.Share queryThreads;
     private final ApplyLoad load = new ApplyLoad();
     private volatile ApplyScheduler scheduler;
 
-    /** Not volatile: a thread only compares it with itself, and sees its own writes. */
-    private @Nullable Thread runner;
+    /**
+     * The ID of the running thread, or 0. Not volatile: a thread only compares it with its own, and
+     * sees its own writes.
+     */
+    private long runner;
 
     /** Incremented at the start and end of each turn, so it is odd during one. */
     private volatile int turns;
@@ -63,8 +67,28 @@ public final class ApplyQueue implements Executor {
     /** Set from the request for a pause to the end of that turn. */
     private @Nullable Consumer<Runnable> pauseTimer;
 
-    private final AtomicBoolean paused = new AtomicBoolean();
+    /** Guarded by this. */
+    private boolean paused;
+
     private volatile boolean pausesEnded;
+
+    /** A task that is its own queue node. It is enqueued once. */
+    abstract static class Task implements Runnable {
+        private @Nullable Task next;
+    }
+
+    private static final class PlainTask extends Task {
+        private final Runnable work;
+
+        PlainTask(Runnable work) {
+            this.work = work;
+        }
+
+        @Override
+        public void run() {
+            work.run();
+        }
+    }
 
     ApplyQueue(
             GroupId group, ApplyScheduler scheduler, QueryLoops.Share queryThreads, Clock clock) {
@@ -76,33 +100,72 @@ public final class ApplyQueue implements Executor {
 
     @Override
     public void execute(Runnable task) {
-        tasks.add(task);
-        schedule();
+        enqueue(task);
+        start();
     }
 
     /** Adds a task that runs after the next call to {@link #start} or {@link #execute}. */
     public void enqueue(Runnable task) {
-        tasks.add(task);
+        Task node = task instanceof Task own ? own : new PlainTask(task);
+        synchronized (this) {
+            if (last == null) {
+                first = node;
+            } else {
+                last.next = node;
+            }
+            last = node;
+        }
     }
 
     /** Schedules the tasks that were enqueued. */
     public void start() {
-        if (!tasks.isEmpty()) {
-            schedule();
+        if (becomesDue()) {
+            requestTurn(clock.nanoTime()).wake();
         }
     }
 
-    private void schedule() {
-        if (!isDue.get() && isDue.compareAndSet(false, true)) {
-            requestTurn();
+    /**
+     * Schedules the tasks that were enqueued, and leaves it to {@code wakeups} to wake the thread.
+     */
+    public void start(ApplyWakeups wakeups, long nowNanos) {
+        if (becomesDue()) {
+            wakeups.add(requestTurn(nowNanos));
         }
     }
 
-    private void requestTurn() {
-        dueNanos = clock.nanoTime();
-        dueTurn = scheduler.turns();
-        load.longStepStarted(dueNanos);
-        scheduler.add(this);
+    private synchronized boolean becomesDue() {
+        if (isDue || first == null) {
+            return false;
+        }
+        isDue = true;
+        return true;
+    }
+
+    private synchronized boolean staysDue() {
+        isDue = first != null;
+        return isDue;
+    }
+
+    private synchronized @Nullable Task poll() {
+        Task task = first;
+        if (task != null) {
+            first = task.next;
+            task.next = null; // a dead node in the old generation must not keep later ones alive
+            if (first == null) {
+                last = null;
+            }
+        }
+        return task;
+    }
+
+    /** Returns the scheduler that the caller must wake. */
+    private ApplyScheduler requestTurn(long nowNanos) {
+        ApplyScheduler target = scheduler;
+        dueNanos = nowNanos;
+        dueTurn = target.turns();
+        load.longStepStarted(nowNanos);
+        target.add(this);
+        return target;
     }
 
     /**
@@ -122,22 +185,26 @@ public final class ApplyQueue implements Executor {
     }
 
     private void resume() {
-        if (paused.compareAndSet(true, false)) {
-            requestTurn();
+        synchronized (this) {
+            if (!paused) {
+                return;
+            }
+            paused = false;
         }
+        requestTurn(clock.nanoTime()).wake();
     }
 
     /** Runs one turn. An exception propagates to the loop, and the remaining tasks run later. */
     void run() {
         int turn = turns + 1;
         turns = turn;
-        runner = Thread.currentThread();
+        runner = Thread.currentThread().getId();
         try {
             long begunNanos = clock.nanoTime();
             long tookNanos = 0;
             load.turnStarted(begunNanos - dueNanos, scheduler.turns() - dueTurn, begunNanos);
             for (int i = 0; i < MAX_TASKS_PER_TURN; i++) {
-                Runnable task = interrupted == null ? tasks.poll() : interrupted;
+                Runnable task = interrupted == null ? poll() : interrupted;
                 interrupted = null;
                 if (task == null) {
                     break;
@@ -150,7 +217,7 @@ public final class ApplyQueue implements Executor {
             }
             longTurns = tookNanos < LONG_TURN_NANOS ? 0 : longTurns + 1;
         } finally {
-            runner = null;
+            runner = 0;
             turns = turn + 1;
             endTurn();
         }
@@ -159,12 +226,15 @@ public final class ApplyQueue implements Executor {
     private void endTurn() {
         Consumer<Runnable> timer = pauseTimer;
         if (timer == null) {
-            isDue.set(false);
-            start();
+            if (staysDue()) {
+                requestTurn(clock.nanoTime()).wake();
+            }
             return;
         }
         pauseTimer = null;
-        paused.set(true);
+        synchronized (this) {
+            paused = true;
+        }
         if (pausesEnded) {
             resume();
         } else {
@@ -210,7 +280,7 @@ public final class ApplyQueue implements Executor {
     }
 
     public boolean isRunningOnCurrentThread() {
-        return runner == Thread.currentThread();
+        return runner == Thread.currentThread().getId();
     }
 
     GroupId group() {

@@ -65,9 +65,12 @@ public final class ApplyScheduler {
         worker = new Worker(loop);
     }
 
-    /** Schedules a queue that has tasks. */
+    /** Adds a queue that has tasks. A call to {@link #wake} must follow. */
     void add(ApplyQueue queue) {
         due.add(queue);
+    }
+
+    void wake() {
         worker.schedule();
     }
 

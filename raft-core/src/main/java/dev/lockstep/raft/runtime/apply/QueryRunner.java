@@ -12,8 +12,6 @@ import dev.lockstep.raft.spi.ResultAccount;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Runs queries on a group's apply queue, so that each sees all entries submitted before it. */
@@ -22,9 +20,8 @@ public final class QueryRunner {
     private final StateMachine machine;
     private final @Nullable DurableMachineState durable;
     private final Executor applyQueue;
-    private final QueryBacklog backlog;
-    private final BooleanSupplier stopped;
-    private final LongSupplier appliedIndex;
+    private final ApplyLoad load;
+    private final Applier applier;
     private final QueryLoops.Share queryThreads;
     private final Clock clock;
 
@@ -32,6 +29,9 @@ public final class QueryRunner {
 
     /** Whether the state machine has ever declined to prepare a query. */
     private boolean hasCheapQueries;
+
+    /** Null until the first query. */
+    private @Nullable QueryBacklog backlog;
 
     /** Null until the state machine prepares a query. */
     private @Nullable ConcurrentQueries concurrent;
@@ -44,30 +44,50 @@ public final class QueryRunner {
             QueryLoops.Share queryThreads,
             Clock clock,
             ApplyLoad load,
-            BooleanSupplier stopped,
-            LongSupplier appliedIndex) {
+            Applier applier) {
         this.group = group;
         this.machine = machine;
         this.durable = durable;
         this.applyQueue = applyQueue;
-        this.stopped = stopped;
-        this.appliedIndex = appliedIndex;
+        this.applier = applier;
         this.queryThreads = queryThreads;
         this.clock = clock;
-        this.backlog =
-                new QueryBacklog(
-                        applyQueue, clock, load, read -> queryNow(read, read.leaseCheck()));
+        this.load = load;
     }
 
     /** Enqueues a query. It is skipped if the read completes first. */
     public void query(PendingRead read) {
         if (read.retain()) {
-            applyQueue.execute(() -> backlog.submit(read));
+            applyQueue.execute(() -> run(read));
+        }
+    }
+
+    private void run(PendingRead read) {
+        if (backlog != null) {
+            backlog.submit(read);
+        } else if (read.query == null) {
+            passBarrier(read);
+        } else {
+            backlog =
+                    new QueryBacklog(
+                            applyQueue, clock, load, next -> queryNow(next, next.leaseCheck()));
+            backlog.submit(read);
+        }
+    }
+
+    /** A barrier does not call the state machine, so it needs no backlog. */
+    private void passBarrier(PendingRead read) {
+        try {
+            if (!read.isDone()) {
+                queryNow(read, read.leaseCheck());
+            }
+        } finally {
+            read.release();
         }
     }
 
     private void queryNow(PendingRead read, @Nullable LeaseCheck check) {
-        if (stopped.getAsBoolean()) {
+        if (applier.hasStopped()) {
             read.fail(
                     new NotDone(
                             NotDone.Reason.HALTED,
@@ -115,7 +135,7 @@ public final class QueryRunner {
                 resultSize.record(answer.size());
             }
             if (check == null || check.passes()) {
-                read.complete(appliedIndex.getAsLong(), answer);
+                read.complete(applier.appliedIndex(), answer);
             } else {
                 check.otherwise().run();
             }
@@ -143,7 +163,7 @@ public final class QueryRunner {
                             waiting -> queryNow(waiting, null));
         }
         if (check == null || check.passes()) {
-            concurrent.submit(read, appliedIndex.getAsLong(), prepared);
+            concurrent.submit(read, applier.appliedIndex(), prepared);
         } else {
             concurrent.close(prepared);
             check.otherwise().run();

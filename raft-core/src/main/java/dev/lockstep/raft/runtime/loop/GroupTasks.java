@@ -11,7 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
  */
 public final class GroupTasks implements Executor {
     private final Executor loop;
-    private final List<Runnable> waiting = new ArrayList<>();
+    private List<Runnable> waiting = List.of();
     private int unfinished;
 
     public GroupTasks(Executor loop) {
@@ -43,8 +43,8 @@ public final class GroupTasks implements Executor {
         synchronized (this) {
             unfinished--;
             if (unfinished == 0) {
-                actions = List.copyOf(waiting);
-                waiting.clear();
+                actions = waiting;
+                waiting = List.of();
             }
         }
         actions.forEach(Runnable::run);
@@ -54,6 +54,9 @@ public final class GroupTasks implements Executor {
     public void whenDone(Runnable then) {
         synchronized (this) {
             if (unfinished > 0) {
+                if (waiting.isEmpty()) {
+                    waiting = new ArrayList<>();
+                }
                 waiting.add(then);
                 return;
             }

@@ -4,6 +4,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupListeners {
     private final GroupId group;
     private final Executor coreLoop;
-    private final List<RaftListener> pending = new ArrayList<>();
+    private List<RaftListener> pending = Collections.emptyList();
     private final List<RaftListener> active = new CopyOnWriteArrayList<>();
     private final CurrentState state = new CurrentState();
 
@@ -65,6 +66,9 @@ public final class GroupListeners {
         synchronized (this) {
             if (pending.contains(listener) || active.contains(listener)) {
                 return;
+            }
+            if (pending.isEmpty()) {
+                pending = new ArrayList<>();
             }
             pending.add(listener);
         }

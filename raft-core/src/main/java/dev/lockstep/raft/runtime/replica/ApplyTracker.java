@@ -8,8 +8,6 @@ import dev.lockstep.raft.runtime.apply.Applier;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.Proposals;
-import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -26,13 +24,25 @@ final class ApplyTracker {
     private final GroupView view;
     private final LongConsumer applied;
 
-    /** The proposals of each batch in flight, oldest first. */
-    private final ArrayDeque<@Nullable Proposal[]> batches = new ArrayDeque<>(1);
+    // The batches in flight that have proposals.
+    private @Nullable Batch oldest;
+    private @Nullable Batch newest;
 
     private long submittedIndex;
 
     /** Progress up to this index wakes the core loop. Read by the apply thread. */
     private volatile long awaitedIndex;
+
+    private static final class Batch {
+        final long lastIndex;
+        final @Nullable Proposal[] waiting;
+        @Nullable Batch next;
+
+        Batch(long lastIndex, @Nullable Proposal[] waiting) {
+            this.lastIndex = lastIndex;
+            this.waiting = waiting;
+        }
+    }
 
     /** Creates a tracker that reports the applied index to {@code applied} on the core loop. */
     ApplyTracker(
@@ -67,26 +77,37 @@ final class ApplyTracker {
     /**
      * Records a batch that is being submitted.
      *
-     * @return the proposal waiting for each entry, or null where there is none
+     * @return the proposal waiting for each entry, or null where there is none; may be empty if
+     *     there is none at all
      */
     @Nullable Proposal[] submit(List<Entry> entries, Role role) {
         submittedIndex = entries.get(entries.size() - 1).index();
         @Nullable Proposal[] waiting = proposals.takeFor(entries);
-        batches.addLast(waiting);
-        if (isAwaited(waiting, role)) {
+        boolean hasProposals = hasAny(waiting);
+        if (hasProposals) {
+            Batch batch = new Batch(submittedIndex, waiting);
+            if (newest == null) {
+                oldest = batch;
+            } else {
+                newest.next = batch;
+            }
+            newest = batch;
+        }
+        if (hasProposals || isAwaited(role)) {
             awaitedIndex = submittedIndex;
         }
         return waiting;
     }
 
     /**
-     * Returns whether the batch's completion is urgent. A follower with no waiting proposal and a
-     * small backlog can process it with its next message.
+     * Returns whether a batch without proposals is urgent. A follower with a small backlog can
+     * process it with its next message.
      */
-    private boolean isAwaited(@Nullable Proposal[] waiting, Role role) {
-        if (role != Role.FOLLOWER || core.unappliedBytes() > options.maxApplyingBytes() / 2) {
-            return true;
-        }
+    private boolean isAwaited(Role role) {
+        return role != Role.FOLLOWER || core.unappliedBytes() > options.maxApplyingBytes() / 2;
+    }
+
+    private static boolean hasAny(@Nullable Proposal[] waiting) {
         for (Proposal proposal : waiting) {
             if (proposal != null) {
                 return true;
@@ -110,7 +131,6 @@ final class ApplyTracker {
         submittedIndex = index;
         awaitedIndex = submittedIndex;
         proposals.coveredBySnapshot(submittedIndex);
-        batches.addLast(new Proposal[0]);
     }
 
     /** Reports progress. Called on the apply thread. */
@@ -122,14 +142,27 @@ final class ApplyTracker {
     }
 
     private void finished(long index) {
-        proposals.finished(batches.removeFirst());
+        while (oldest != null && oldest.lastIndex <= index) {
+            Batch batch = oldest;
+            oldest = batch.next;
+            batch.next = null;
+            if (oldest == null) {
+                newest = null;
+            }
+            proposals.finished(batch.waiting);
+        }
         applied.accept(index);
     }
 
     /** Returns whether a local or forwarded proposal is waiting for a submitted batch. */
     boolean hasPendingResults() {
-        return batches.stream()
-                .flatMap(Arrays::stream)
-                .anyMatch(proposal -> proposal != null && !proposal.isFinished());
+        for (Batch batch = oldest; batch != null; batch = batch.next) {
+            for (Proposal proposal : batch.waiting) {
+                if (proposal != null && !proposal.isFinished()) {
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 }

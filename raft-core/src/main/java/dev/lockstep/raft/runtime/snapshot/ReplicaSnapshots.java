@@ -23,6 +23,7 @@ import dev.lockstep.raft.spi.SnapshotStore;
 import dev.lockstep.raft.spi.SnapshotWriter;
 import java.io.IOException;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -40,12 +41,11 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final SnapshotStore store;
     private final SnapshotMemory memory;
     private final Executor writeLoop;
-    private final ChunkTransfer chunks;
-    private final ChunkReader reader;
-    private final ChunkInflater inflater;
-    private final BackupSnapshots backups;
+    private final EventLoop receiveLoop;
+    private final EventLoop readLoop;
+    private final DownloadAdmission download;
     private final RaftListener listener;
-    private final SnapshotWaiters waiters = new SnapshotWaiters();
+    private @Nullable Helpers helpers;
     private long newest;
 
     /** The highest index of a snapshot that was lost and not replaced, or -1. */
@@ -72,15 +72,40 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.store = store;
         this.memory = memory;
         this.writeLoop = writeLoop;
-        Executor receiving = receiveLoop::execute;
-        this.chunks = new ChunkTransfer(group, replica, log, store, receiving, download);
-        this.inflater = new ChunkInflater(group, replica, log, memory, receiving, download);
-        this.reader =
-                new ChunkReader(
-                        group, replica, store, memory, readLoop::execute, receiving, this::lost);
-        this.backups =
-                new BackupSnapshots(group, replica, store, writeLoop, () -> lostIndex, this::lost);
+        this.receiveLoop = receiveLoop;
+        this.readLoop = readLoop;
+        this.download = download;
         this.listener = listener;
+    }
+
+    /** Serves transfers and requests. Most replicas see neither, so it is created on first use. */
+    private record Helpers(
+            ChunkTransfer chunks,
+            ChunkInflater inflater,
+            ChunkReader reader,
+            BackupSnapshots backups,
+            SnapshotWaiters waiters) {}
+
+    private Helpers helpers() {
+        if (helpers == null) {
+            Executor receiving = receiveLoop::execute;
+            helpers =
+                    new Helpers(
+                            new ChunkTransfer(group, replica, log, store, receiving, download),
+                            new ChunkInflater(group, replica, log, memory, receiving, download),
+                            new ChunkReader(
+                                    group,
+                                    replica,
+                                    store,
+                                    memory,
+                                    readLoop::execute,
+                                    receiving,
+                                    this::lost),
+                            new BackupSnapshots(
+                                    group, replica, store, writeLoop, () -> lostIndex, this::lost),
+                            new SnapshotWaiters());
+        }
+        return helpers;
     }
 
     /**
@@ -137,9 +162,9 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     /** Requests a snapshot that covers the given applied index. */
     public void request(long index, Waiter<Long> waiter) {
-        waiters.add(index, waiter);
+        helpers().waiters.add(index, waiter);
         if (newest > 0 && index <= newest) {
-            reader.checkPresent(newest, this::serveWaiters);
+            helpers().reader.checkPresent(newest, this::serveWaiters);
         } else {
             serveWaiters();
         }
@@ -147,14 +172,14 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     /** Opens a full snapshot for a backup, taking one if necessary. */
     public void backup(BackupRequest<?> request) {
-        backups.add(request);
+        helpers().backups.add(request);
     }
 
     private void serveWaiters() {
         if (newest != lostIndex) {
-            waiters.reached(newest);
+            helpers().waiters.reached(newest);
         }
-        if (!waiters.isEmpty()) {
+        if (!helpers().waiters.isEmpty()) {
             replica.step(new Event.Snapshots(new SnapshotEvent.Wanted()));
         }
     }
@@ -175,10 +200,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     /** Fails the waiters and cancels queued work, because the replica has closed or halted. */
     public void failAll(NotDone cause) {
         ended = true;
-        chunks.close();
-        reader.close();
-        waiters.failAll(cause);
-        backups.failAll(cause);
+        helpers().chunks.close();
+        helpers().reader.close();
+        helpers().waiters.failAll(cause);
+        helpers().backups.failAll(cause);
     }
 
     // ---- taking ----
@@ -263,8 +288,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         if (index >= lostIndex) {
             lostIndex = -1;
         }
-        serveWaiters(); // some may have been added while this snapshot was being taken
-        backups.retry();
+        if (helpers != null) {
+            serveWaiters(); // some may have been added while this snapshot was being taken
+            helpers().backups.retry();
+        }
     }
 
     private void failed(SnapshotMeta meta, Throwable cause) {
@@ -294,8 +321,8 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
                                 + ": "
                                 + Throwables.text(cause));
         end.initCause(cause);
-        waiters.failAll(end);
-        backups.failAll(end);
+        helpers().waiters.failAll(end);
+        helpers().backups.failAll(end);
         listener.snapshotFailed(group, meta.position(), cause);
     }
 
@@ -319,22 +346,22 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
 
     /** Returns the recipient of incoming chunks. */
     public ChunkInflater inflater() {
-        return inflater;
+        return helpers().inflater;
     }
 
     @Override
     public void sendChunk(SnapshotTask.SendChunk task) {
-        reader.send(task);
+        helpers().reader.send(task);
     }
 
     @Override
     public void storeChunk(SnapshotTask.StoreChunk task) {
-        chunks.storeChunk(task);
+        helpers().chunks.storeChunk(task);
     }
 
     @Override
     public void abandon(SnapshotTask.Abandon task) {
-        chunks.abandon(task);
+        helpers().chunks.abandon(task);
     }
 
     @Override

@@ -14,36 +14,53 @@ import org.jspecify.annotations.Nullable;
  * Holds commands' events until their effects are visible to queries. Confined to the apply queue.
  */
 public final class EventCollector implements EventSink {
-    private final List<PublishedEvent> current = new ArrayList<>();
-    private final List<EventBatch> finished = new ArrayList<>();
-    private @Nullable Thread applying;
+    // Each is null while it would be empty.
+    private @Nullable List<PublishedEvent> current;
+    private @Nullable List<EventBatch> finished;
+
+    /**
+     * The ID of the thread in {@link #apply}, or 0. Storing a reference would cost a GC barrier.
+     */
+    private long applying;
+
     private volatile boolean hasPublished;
 
     /** Runs a command, and keeps its events unless it throws. */
     public Payload apply(StateMachine machine, Command command) {
-        applying = Thread.currentThread();
+        applying = Thread.currentThread().getId();
         try {
             Payload result = machine.apply(command, this);
-            if (!current.isEmpty()) {
+            if (current != null) {
+                if (finished == null) {
+                    finished = new ArrayList<>();
+                }
                 finished.add(new EventBatch(command.position().index(), current));
             }
             return result;
         } finally {
-            applying = null;
-            current.clear();
+            applying = 0;
+            current = null;
         }
     }
 
     @Override
     public void publish(String topic, Payload data) {
-        if (applying != Thread.currentThread()) {
+        if (applying != Thread.currentThread().getId()) {
             throw new IllegalStateException(
                     "the event for topic "
                             + topic
                             + " was not published: use an EventSink only during apply, on its thread");
         }
-        // A slice would keep a larger array reachable than the buffer accounts for.
-        current.add(new PublishedEvent(topic, Payload.wrap(data.toByteArray())));
+        PublishedEvent event = new PublishedEvent(topic, copy(data));
+        if (current == null) {
+            current = new ArrayList<>(2);
+        }
+        current.add(event);
+    }
+
+    /** A slice would keep a larger array reachable than the buffer accounts for. */
+    private static Payload copy(Payload data) {
+        return Payload.wrap(data.toByteArray());
     }
 
     /** Returns whether any event has reached the feed. Thread-safe. */
@@ -53,10 +70,10 @@ public final class EventCollector implements EventSink {
 
     /** Makes the collected events available to subscribers. */
     public void flushTo(EventFeed feed) {
-        if (!finished.isEmpty()) {
+        if (finished != null) {
             hasPublished = true;
             finished.forEach(feed::publish);
-            finished.clear();
+            finished = null;
         }
     }
 }

@@ -31,7 +31,14 @@ public final class EventFeed {
 
     private final PendingCall.Group group;
     private final ObjLongConsumer<Runnable> timer;
-    private final EventBuffer buffer;
+    private final EventMemory memory;
+
+    /** Null until the first event or call. */
+    private volatile @Nullable EventBuffer buffer;
+
+    /** The last index that was skipped, for a buffer that is created later. */
+    private long skippedIndex;
+
     private final PrefixIndex<Poll> parked = new PrefixIndex<>();
     private volatile long appliedIndex;
     private volatile @Nullable NotDone failure;
@@ -46,14 +53,32 @@ public final class EventFeed {
     public EventFeed(PendingCall.Group group, EventMemory memory, ObjLongConsumer<Runnable> timer) {
         this.group = group;
         this.timer = timer;
-        this.buffer = new EventBuffer(group.group(), memory);
+        this.memory = memory;
+    }
+
+    private EventBuffer buffer() {
+        EventBuffer existing = buffer;
+        return existing == null ? createBuffer() : existing;
+    }
+
+    private synchronized EventBuffer createBuffer() {
+        EventBuffer created = buffer;
+        if (created == null) {
+            created = new EventBuffer(group.group(), memory);
+            created.skipTo(skippedIndex);
+            if (failure != null) {
+                created.close();
+            }
+            buffer = created;
+        }
+        return created;
     }
 
     /** Returns the next page. Cancelling the future unparks the call. */
     public CompletableFuture<EventPage> next(String prefix, long afterIndex) {
         try {
             requireServing();
-            EventPage page = buffer.read(prefix, afterIndex, appliedIndex);
+            EventPage page = buffer().read(prefix, afterIndex, appliedIndex);
             return page.batches().isEmpty()
                     ? park(prefix, afterIndex, page.throughIndex())
                     : CompletableFuture.completedFuture(page);
@@ -92,7 +117,7 @@ public final class EventFeed {
             String prefix, long afterIndex, long scannedIndex) {
         requireServing();
         // Only the events that arrived during the caller's scan are read under the lock.
-        EventPage page = buffer.read(prefix, scannedIndex, appliedIndex);
+        EventPage page = buffer().read(prefix, scannedIndex, appliedIndex);
         if (!page.batches().isEmpty()) {
             return CompletableFuture.completedFuture(page);
         }
@@ -123,17 +148,17 @@ public final class EventFeed {
         if (batch.index() <= appliedIndex) {
             return; // a durable store was rebuilt from an older snapshot
         }
-        long keptBytes = buffer.sizeBytes();
-        long addedBytes = buffer.add(batch);
+        long keptBytes = buffer().sizeBytes();
+        long addedBytes = buffer().add(batch);
         unreportedBytes += addedBytes;
         appliedIndex = batch.index();
         for (PublishedEvent event : batch.events()) {
             wake(parked.matching(event.topic()), batch.index() - 1);
         }
-        boolean evicted = buffer.sizeBytes() < keptBytes + addedBytes;
+        boolean evicted = buffer().sizeBytes() < keptBytes + addedBytes;
         long capacityBytes =
                 evicted
-                        ? Math.max(buffer.sizeBytes(), EventBuffer.PAGE_BYTES)
+                        ? Math.max(buffer().sizeBytes(), EventBuffer.PAGE_BYTES)
                         : EventBuffer.CAPACITY_BYTES;
         if (unreportedBytes >= Math.min(capacityBytes, EventBuffer.CAPACITY_BYTES) / 2) {
             reportProgress();
@@ -150,7 +175,10 @@ public final class EventFeed {
     public synchronized void skipTo(long index) {
         long before = appliedIndex;
         if (index > before) {
-            buffer.skipTo(index);
+            skippedIndex = index;
+            if (buffer != null) {
+                buffer.skipTo(index);
+            }
             appliedIndex = index;
             wake(parked.all(), before);
         }
@@ -164,10 +192,10 @@ public final class EventFeed {
                 deliver(
                         poll.call(),
                         () ->
-                                buffer.read(
-                                        poll.prefix(),
-                                        Math.max(poll.afterIndex(), quietIndex),
-                                        appliedIndex));
+                                buffer().read(
+                                                poll.prefix(),
+                                                Math.max(poll.afterIndex(), quietIndex),
+                                                appliedIndex));
             }
         }
     }
@@ -185,7 +213,7 @@ public final class EventFeed {
     }
 
     private void scheduleProgress() {
-        if (!progressScheduled && parked.size() > 0) {
+        if (!progressScheduled && buffer != null && parked.size() > 0) {
             progressScheduled = true;
             timer.accept(
                     this::progressDue,
@@ -220,7 +248,9 @@ public final class EventFeed {
         if (failure == null) {
             failure = cause;
             failParked(cause);
-            buffer.close();
+            if (buffer != null) {
+                buffer.close();
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.subscription;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.TreeMap;
  * however many prefixes there are. The order is deterministic. Not thread-safe.
  */
 final class PrefixIndex<T> {
-    private final NavigableMap<Integer, Map<String, Set<T>>> byLength = new TreeMap<>();
+    private NavigableMap<Integer, Map<String, Set<T>>> byLength = Collections.emptyNavigableMap();
     private int size;
 
     int size() {
@@ -22,6 +23,9 @@ final class PrefixIndex<T> {
     }
 
     void add(String prefix, T value) {
+        if (size == 0) {
+            byLength = new TreeMap<>();
+        }
         Map<String, Set<T>> prefixes =
                 byLength.computeIfAbsent(prefix.length(), length -> new LinkedHashMap<>());
         if (prefixes.computeIfAbsent(prefix, key -> new LinkedHashSet<>(2)).add(value)) {
