@@ -50,20 +50,20 @@ final class MessageDispatcher {
         } else if (state.histories.isSuspect(from, message)) {
             return; // another group's log positions are meaningless here
         } else if (message instanceof FetchSnapshot request) {
-            state.snapshotSender.onFetch(from, request);
+            state.snapshotSender().onFetch(from, request);
         } else if (message instanceof SnapshotChunk chunk) {
-            state.snapshotFetcher.onChunk(from, chunk);
+            state.snapshotFetcher().onChunk(from, chunk);
         } else if (message instanceof FetchEntry request) {
-            state.repair.onFetch(from, request);
+            state.repair().onFetch(from, request);
         } else if (message instanceof EntryCopy copy) {
-            state.repair.onCopy(copy);
+            state.repair().onCopy(copy);
         } else if (message instanceof RequestPreVote request) {
-            if (state.votes(roles).onRequestPreVote(from, request)) {
+            if (state.votes().onRequestPreVote(from, request)) {
                 roles.current().onPreVoteGranted(from, request.last());
             }
         } else if (message instanceof RequestVote request
                 && request.term() >= state.terms.current()) {
-            if (state.votes(roles).onRequestVote(from, request)) {
+            if (state.votes().onRequestVote(from, request)) {
                 roles.current().onVoteGranted();
             }
         } else if (message.term() < state.terms.current()) {

@@ -45,7 +45,9 @@ public final class RaftCore {
     final RoleManager roles;
     private final MessageDispatcher messages;
     private final StorageDispatcher storage;
-    private final Invariants invariants;
+
+    /** Created by the first assertion, so null while assertions are disabled. */
+    private @Nullable Invariants invariants;
 
     /**
      * Creates the core from a replica's recovered state.
@@ -87,7 +89,7 @@ public final class RaftCore {
         state = roles.state();
         messages = new MessageDispatcher(state, roles);
         storage = new StorageDispatcher(state, roles);
-        invariants = new Invariants(state, roles);
+        assert invariants() != null; // records the recovered state
         roles.announceRole();
         state.histories.queryKnownHosts();
         roles.current().onEnter();
@@ -193,7 +195,7 @@ public final class RaftCore {
         } else if (event instanceof Event.Suspected suspected) {
             roles.current().onSuspected(suspected.host());
         } else if (event instanceof Event.Hashed hashed) {
-            state.divergence.hashed(hashed.hash());
+            state.divergence().hashed(hashed.hash());
             roles.current().onStateHash(hashed.hash());
         } else if (event instanceof Event.RoomChanged changed) {
             storage.onSpaceChanged(changed.room());
@@ -203,7 +205,9 @@ public final class RaftCore {
             roles.halt(failed.fault());
         }
         if (roles.fault() == null) {
-            state.snapshotInstaller.installPending();
+            if (state.snapshots.hasPending()) {
+                state.snapshotInstaller().installPending();
+            }
             updateReadiness();
         }
         if (roles.fault() == null && roles.current().deadlineNanos() <= state.env.now()) {
@@ -212,7 +216,14 @@ public final class RaftCore {
         if (roles.fault() == null) {
             state.histories.review();
         }
-        assert roles.fault() != null || invariants.hold();
+        assert roles.fault() != null || invariants().hold();
+    }
+
+    private Invariants invariants() {
+        if (invariants == null) {
+            invariants = new Invariants(state, roles);
+        }
+        return invariants;
     }
 
     private void onOptionsChanged(RaftOptions next) {
@@ -276,7 +287,9 @@ public final class RaftCore {
             roles.current().beforeDrain();
             state.commits.dispatch();
             state.snapshotTaker.takeIfDue();
-            state.snapshotFetcher.giveUpIfNotNeeded();
+            if (state.hasSnapshotFetcher()) {
+                state.snapshotFetcher().giveUpIfNotNeeded();
+            }
             state.notifier.report();
         }
         state.outbox.drainTo(runner, state.persists);
@@ -451,7 +464,7 @@ public final class RaftCore {
      * that its query results may be wrong.
      */
     public boolean isDistrusted() {
-        return state.divergence.isDistrusted();
+        return state.isDistrusted();
     }
 
     /** Returns an upper bound on every timestamp that has been in the log. */
@@ -471,7 +484,9 @@ public final class RaftCore {
 
     /** Returns the progress of this replica's snapshot download, or null if there is none. */
     public @Nullable SnapshotTransfer snapshotDownload() {
-        return roles.fault() == null ? state.snapshotFetcher.progress() : null;
+        return roles.fault() == null && state.hasSnapshotFetcher()
+                ? state.snapshotFetcher().progress()
+                : null;
     }
 
     /** Returns the term at an index of the log or at its base, otherwise -1. */

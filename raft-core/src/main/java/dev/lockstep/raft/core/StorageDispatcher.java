@@ -27,7 +27,7 @@ final class StorageDispatcher {
         state.terms.persisted(token.term());
         state.promises.durable(token.longestPromiseNanos());
         state.health.disk.completed(state.env.now());
-        if (state.repair.durable(token.copies())) {
+        if (state.hasRepair() && state.repair().durable(token.copies())) {
             roles.current().acknowledgeAgain();
         }
         if (state.disk.persisted(token)) {
@@ -70,7 +70,7 @@ final class StorageDispatcher {
         List<Entry> entries = state.log.stillHeld(loaded.entries());
         state.commits.loaded(loaded.from(), entries);
         roles.current().onLoaded(loaded.from(), entries);
-        if (state.repair.onLoaded(loaded.from(), entries)) {
+        if (state.hasRepair() && state.repair().onLoaded(loaded.from(), entries)) {
             roles.current().acknowledgeAgain();
         }
     }
@@ -79,9 +79,9 @@ final class StorageDispatcher {
     void onCorrupt(LogPosition at, Fault why) {
         state.commits.loaded(at.index(), List.of());
         roles.current().onLoaded(at.index(), List.of());
-        boolean unusedRepaired = state.repair.onLoaded(at.index(), List.of());
+        boolean unusedRepaired = state.repair().onLoaded(at.index(), List.of());
         if (at.index() > state.log.base().index() && state.log.holds(at)) {
-            state.repair.found(at.index(), why);
+            state.repair().found(at.index(), why);
             roles.current().onCorruption();
             if (at.index() <= state.commits.dispatched()) {
                 state.snapshotTaker.requestWithoutTail(); // a local snapshot can replace the entry
@@ -106,7 +106,7 @@ final class StorageDispatcher {
 
     void onSnapshotEvent(SnapshotEvent event) {
         if (event instanceof SnapshotEvent.Taken taken) {
-            state.snapshotTaker.onTaken(taken.meta());
+            state.snapshotTaker.onTaken(taken.meta(), state.snapshotInstaller());
         } else if (event instanceof SnapshotEvent.Measured measured) {
             state.snapshotTaker.onMeasured(measured.meta(), measured.bytes());
         } else if (event instanceof SnapshotEvent.Failed) {
@@ -120,19 +120,19 @@ final class StorageDispatcher {
                 state.snapshotTaker.request();
             }
         } else if (event instanceof SnapshotEvent.Stored stored) {
-            state.snapshotFetcher.onStored(stored);
+            state.snapshotFetcher().onStored(stored);
         } else if (event instanceof SnapshotEvent.Received received) {
-            state.snapshotFetcher.onEnd(received.id());
+            state.snapshotFetcher().onEnd(received.id());
             state.snapshotTaker.onMeasured(received.meta(), received.id().bytes());
-            state.snapshotInstaller.install(received.meta());
+            state.snapshotInstaller().install(received.meta());
         } else if (event instanceof SnapshotEvent.Unusable unusable) {
-            state.snapshotFetcher.onEnd(unusable.id());
+            state.snapshotFetcher().onEnd(unusable.id());
         } else if (event instanceof SnapshotEvent.Damaged damaged) {
-            state.snapshotFetcher.onCorrupt(damaged.id());
+            state.snapshotFetcher().onCorrupt(damaged.id());
         } else if (event instanceof SnapshotEvent.WindowLimited limited) {
-            state.snapshotFetcher.limitWindow(limited.bytes());
+            state.snapshotFetcher().limitWindow(limited.bytes());
         } else if (event instanceof SnapshotEvent.FetchAdmitted) {
-            state.snapshotFetcher.onAdmitted();
+            state.snapshotFetcher().onAdmitted();
         } else if (event instanceof SnapshotEvent.FullWanted) {
             state.snapshotTaker.requestFull();
         } else if (event instanceof SnapshotEvent.Crowded) {

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.model;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The name of a host in a cluster. It is an identity, not an address: a host keeps its node ID when
  * its address changes.
@@ -7,6 +10,12 @@ package dev.lockstep.raft.model;
  * @param value 1 to 64 characters from {@code A-Z a-z 0-9 . _ -}
  */
 public record NodeId(String value) implements Comparable<NodeId> {
+    /**
+     * Recent ids by hash, so that the memberships of many groups share them. A race or a collision
+     * only costs a duplicate.
+     */
+    private static final @Nullable NodeId[] RECENT = new NodeId[64];
+
     public NodeId {
         Names.check("node id", value);
     }
@@ -17,7 +26,13 @@ public record NodeId(String value) implements Comparable<NodeId> {
      * @throws IllegalArgumentException if the name is invalid
      */
     public static NodeId of(String value) {
-        return new NodeId(value);
+        int slot = Objects.hashCode(value) & (RECENT.length - 1);
+        NodeId id = RECENT[slot];
+        if (id == null || !id.value.equals(value)) {
+            id = new NodeId(value);
+            RECENT[slot] = id;
+        }
+        return id;
     }
 
     @Override

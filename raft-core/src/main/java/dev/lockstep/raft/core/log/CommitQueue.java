@@ -6,7 +6,6 @@ import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.LogPosition;
-import java.util.ArrayDeque;
 import java.util.List;
 
 /**
@@ -26,7 +25,7 @@ public final class CommitQueue {
     private final DurabilityTracker disk;
     private final CorruptEntries corrupt;
     private final Compaction compaction;
-    private final ArrayDeque<Batch> applying = new ArrayDeque<>(1);
+    private final IndexQueue applying = new IndexQueue();
     private long committed;
     private long dispatched;
     private long applied;
@@ -43,8 +42,6 @@ public final class CommitQueue {
     private long waitingBytes;
 
     private long countedFrom = Long.MAX_VALUE;
-
-    private record Batch(long last, long bytes) {}
 
     public CommitQueue(
             Environment env,
@@ -194,8 +191,8 @@ public final class CommitQueue {
         assert index <= dispatched
                 : "applied index " + index + " exceeds dispatched index " + dispatched;
         applied = Math.max(applied, index);
-        while (!applying.isEmpty() && applying.peekFirst().last() <= index) {
-            applyingBytes -= applying.removeFirst().bytes();
+        while (!applying.isEmpty() && applying.index(0) <= index) {
+            applyingBytes -= applying.removeFirst();
             health.machine.completed(env.now());
         }
     }
@@ -224,7 +221,7 @@ public final class CommitQueue {
             compaction.dispatched(dispatched + i + 1, weight);
         }
         dispatched += entries.size();
-        applying.addLast(new Batch(dispatched, bytes));
+        applying.add(dispatched, bytes);
         applyingBytes += bytes;
         health.machine.started(env.now());
         outbox.add(new Effect.Apply(entries));

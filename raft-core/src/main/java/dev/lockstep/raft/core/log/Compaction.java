@@ -1,8 +1,5 @@
 package dev.lockstep.raft.core.log;
 
-import java.util.ArrayDeque;
-import java.util.List;
-
 /**
  * Measures the log for compaction (§5.1.3): the bytes dispatched since the last snapshot, and the
  * index up to which the log may be compacted while retaining a tail for slightly lagging followers.
@@ -24,7 +21,7 @@ public final class Compaction {
     private long markBytes;
 
     /** Possible compaction points, ascending. */
-    private final ArrayDeque<Mark> marks = new ArrayDeque<>(1);
+    private final IndexQueue marks = new IndexQueue();
 
     /** The bytes dispatched since startup. */
     private long bytes;
@@ -35,20 +32,18 @@ public final class Compaction {
     /** The index of the last snapshot attempt. */
     private long lastIndex;
 
-    private record Mark(long index, long bytes) {}
-
     public Compaction(long start, long keptBytes) {
         this.keptBytes = keptBytes;
         this.markBytes = keptBytes / MARKS;
         this.lastIndex = start;
-        marks.add(new Mark(start, 0));
+        marks.add(start, 0);
     }
 
     /** Counts dispatched entries that end at the index. */
     void dispatched(long index, long entryBytes) {
         bytes += entryBytes;
-        if (bytes - marks.getLast().bytes() >= Math.max(1, markBytes)) {
-            marks.addLast(new Mark(index, bytes));
+        if (bytes - marks.lastBytes() >= Math.max(1, markBytes)) {
+            marks.add(index, bytes);
             if (marks.size() > MAX_MARKS) {
                 thinOut();
             }
@@ -59,14 +54,13 @@ public final class Compaction {
      * Keeps the mark of the snapshot in progress, because the log may be compacted exactly there.
      */
     private void thinOut() {
-        markBytes = (bytes - marks.getFirst().bytes()) / (MAX_MARKS / 2);
-        List<Mark> all = List.copyOf(marks);
-        marks.clear();
-        for (Mark mark : all) {
-            if (marks.isEmpty()
-                    || mark.bytes() - marks.getLast().bytes() >= markBytes
-                    || mark.index() == lastIndex) {
-                marks.addLast(mark);
+        markBytes = (bytes - marks.bytes(0)) / (MAX_MARKS / 2);
+        int count = marks.size();
+        for (int i = 0; i < count; i++) { // rotates the queue once
+            long index = marks.index(0);
+            long at = marks.removeFirst();
+            if (i == 0 || at - marks.lastBytes() >= markBytes || index == lastIndex) {
+                marks.add(index, at);
             }
         }
     }
@@ -77,7 +71,7 @@ public final class Compaction {
 
     /** Returns the index of the latest possible compaction point. */
     public long lastMark() {
-        return marks.getLast().index();
+        return marks.lastIndex();
     }
 
     public long bytesSinceLast() {
@@ -93,8 +87,8 @@ public final class Compaction {
     public void taking(long index) {
         bytesAtLast = bytes;
         lastIndex = index;
-        if (marks.getLast().index() != index) {
-            marks.addLast(new Mark(index, bytes));
+        if (marks.lastIndex() != index) {
+            marks.add(index, bytes);
         }
     }
 
@@ -104,15 +98,13 @@ public final class Compaction {
      */
     public long cut(long snapshot) {
         long end = bytesAt(snapshot);
-        Mark cut = marks.removeFirst();
-        while (!marks.isEmpty()
-                && marks.getFirst().index() <= snapshot
-                && end - marks.getFirst().bytes() >= keptBytes) {
-            cut = marks.removeFirst();
+        while (marks.size() > 1
+                && marks.index(1) <= snapshot
+                && end - marks.bytes(1) >= keptBytes) {
+            marks.removeFirst();
         }
-        marks.addFirst(cut);
         markBytes = keptBytes / MARKS;
-        return Math.min(cut.index(), snapshot);
+        return Math.min(marks.index(0), snapshot);
     }
 
     /** Estimates the bytes dispatched after {@code from}, up to and including {@code to}. */
@@ -122,11 +114,8 @@ public final class Compaction {
 
     private long bytesAt(long index) {
         long at = 0;
-        for (Mark mark : marks) {
-            if (mark.index() > index) {
-                break;
-            }
-            at = mark.bytes();
+        for (int i = 0; i < marks.size() && marks.index(i) <= index; i++) {
+            at = marks.bytes(i);
         }
         return at;
     }
@@ -134,7 +123,7 @@ public final class Compaction {
     /** Restarts the measurement at an installed snapshot. */
     public void restartAt(long index) {
         marks.clear();
-        marks.add(new Mark(index, bytes));
+        marks.add(index, bytes);
         bytesAtLast = bytes;
         lastIndex = index;
     }

@@ -55,6 +55,11 @@ public final class DurabilityTracker {
         return withholdsEntries ? log.positionAt(log.submittedIndex()) : log.last();
     }
 
+    /** Returns the index of {@link #writableLast}. */
+    public long writableIndex() {
+        return withholdsEntries ? log.submittedIndex() : log.lastIndex();
+    }
+
     /** Resets the durable index, which each term confirms again. */
     public void newTerm() {
         durableIndex = 0;

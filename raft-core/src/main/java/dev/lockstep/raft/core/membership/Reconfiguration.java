@@ -265,6 +265,9 @@ public final class Reconfiguration {
         }
         completeRequest();
         Membership current = configurations.membership();
+        if (current.joining().isEmpty()) {
+            return;
+        }
         ChangePlan plan = new ChangePlan(current, node -> null, node -> null, this::hasCaughtUp);
         boolean any = false;
         for (ReplicaId joiner : current.joining()) {
@@ -280,6 +283,9 @@ public final class Reconfiguration {
 
     private void followCatchUps() {
         List<ReplicaId> learners = configurations.membership().learners();
+        if (learners.isEmpty() && catchUps.isEmpty()) {
+            return;
+        }
         catchUps.removeIf(known -> !learners.contains(known.learner.replica));
         for (CatchUp known : catchUps) {
             known.advance();

@@ -1,11 +1,11 @@
 package dev.lockstep.raft.core.progress;
 
+import dev.lockstep.raft.core.log.IndexQueue;
 import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.WriteLatency;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
-import java.util.ArrayDeque;
 import java.util.List;
 
 /**
@@ -43,7 +43,7 @@ public final class Progress {
      */
     private boolean paused;
 
-    private final ArrayDeque<InFlight> window = new ArrayDeque<>(1);
+    private final IndexQueue window = new IndexQueue();
     private long inFlightBytes;
 
     /** When the wait for the next acknowledgement began. */
@@ -86,8 +86,6 @@ public final class Progress {
 
     /** The last quiescence attempt that the follower accepted. */
     private long quiescedIn;
-
-    private record InFlight(long last, long bytes) {}
 
     public Progress(ReplicaId replica, long next, long nowNanos) {
         this.replica = replica;
@@ -272,7 +270,7 @@ public final class Progress {
             bytes += entries.get(i).weightBytes();
         }
         next += entries.size();
-        window.addLast(new InFlight(next - 1, bytes));
+        window.add(next - 1, bytes);
         inFlightBytes += bytes;
     }
 
@@ -290,8 +288,8 @@ public final class Progress {
             probeSent = false;
             return;
         }
-        while (!window.isEmpty() && window.peekLast().last() >= from) {
-            inFlightBytes -= window.removeLast().bytes();
+        while (!window.isEmpty() && window.lastIndex() >= from) {
+            inFlightBytes -= window.removeLast();
         }
         next = from;
     }
@@ -312,8 +310,8 @@ public final class Progress {
         latency.completed(match, nowNanos);
         fetching = match >= fetching ? 0 : fetching;
         next = Math.max(next, match + 1);
-        while (!window.isEmpty() && window.peekFirst().last() <= match) {
-            inFlightBytes -= window.removeFirst().bytes();
+        while (!window.isEmpty() && window.index(0) <= match) {
+            inFlightBytes -= window.removeFirst();
             waitingSinceNanos = nowNanos;
         }
         retransmission.answered(nowNanos, !window.isEmpty());

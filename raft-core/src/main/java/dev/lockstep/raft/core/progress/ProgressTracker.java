@@ -34,7 +34,7 @@ public final class ProgressTracker implements Iterable<Progress> {
     /** Silence before this time does not count, because no response was expected. */
     private long silenceResetNanos = Long.MIN_VALUE;
 
-    private final List<Progress> all = new ArrayList<>(2);
+    private List<Progress> all = List.of();
     private final List<Removal> removals = new ArrayList<>();
 
     /** A follower removed by the configuration at {@code index}. */
@@ -68,7 +68,9 @@ public final class ProgressTracker implements Iterable<Progress> {
         Configurations.At current = configurations.current();
         for (ReplicaId replica : current.membership().replicas()) {
             if (!replica.equals(env.self()) && of(replica) == null) {
-                all.add(new Progress(replica, log.lastIndex() + 1, env.now()));
+                List<Progress> more = new ArrayList<>(all);
+                more.add(new Progress(replica, log.lastIndex() + 1, env.now()));
+                all = List.copyOf(more);
             }
         }
         boolean anyIsReplaced = false;
@@ -131,6 +133,9 @@ public final class ProgressTracker implements Iterable<Progress> {
      * timeout has passed. Called after each round of heartbeats.
      */
     public void pruneRemoved() {
+        if (removals.isEmpty()) {
+            return;
+        }
         long committed = commits.committed();
         for (Iterator<Removal> leaving = removals.iterator(); leaving.hasNext(); ) {
             Removal farewell = leaving.next();
@@ -142,7 +147,9 @@ public final class ProgressTracker implements Iterable<Progress> {
             } else if (farewell.follower.match() >= farewell.index
                     || env.now() - farewell.committedNanos >= env.electionTimeoutNanos()) {
                 leaving.remove();
-                all.remove(farewell.follower);
+                all =
+                        List.copyOf(
+                                all.stream().filter(other -> other != farewell.follower).toList());
             }
         }
     }
@@ -150,6 +157,13 @@ public final class ProgressTracker implements Iterable<Progress> {
     @Override
     public Iterator<Progress> iterator() {
         return all.iterator();
+    }
+
+    /**
+     * Returns the followers as an immutable list, which a hot path can visit without an iterator.
+     */
+    public List<Progress> all() {
+        return all;
     }
 
     /** Returns the progress of exactly this incarnation, or null if it is not tracked. */

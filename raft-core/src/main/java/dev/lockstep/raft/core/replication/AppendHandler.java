@@ -253,8 +253,7 @@ public final class AppendHandler {
                     new AppendAccepted(
                             terms.current(),
                             Math.min(
-                                    Math.min(verified, corrupt.intactUpTo()),
-                                    disk.writableLast().index()),
+                                    Math.min(verified, corrupt.intactUpTo()), disk.writableIndex()),
                             health.acknowledgedStallMillis()));
             acknowledgeTo = null;
         }

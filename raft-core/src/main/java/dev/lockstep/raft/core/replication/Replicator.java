@@ -5,7 +5,7 @@ import dev.lockstep.raft.core.log.CommitQueue;
 import dev.lockstep.raft.core.log.LogView;
 import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.progress.ProgressTracker;
-import dev.lockstep.raft.core.snapshot.SnapshotSender;
+import dev.lockstep.raft.core.snapshot.SnapshotRole;
 import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Outbox;
 import dev.lockstep.raft.core.state.TermState;
@@ -24,7 +24,7 @@ public final class Replicator {
     private final Outbox outbox;
     private final LogView log;
     private final CommitQueue commits;
-    private final SnapshotSender snapshotSender;
+    private final SnapshotRole role;
     private final ProgressTracker followers;
     private final WitnessReplication witnesses;
 
@@ -34,7 +34,7 @@ public final class Replicator {
             Outbox outbox,
             LogView log,
             CommitQueue commits,
-            SnapshotSender snapshotSender,
+            SnapshotRole role,
             ProgressTracker followers,
             WitnessReplication witnesses) {
         this.env = env;
@@ -42,7 +42,7 @@ public final class Replicator {
         this.outbox = outbox;
         this.log = log;
         this.commits = commits;
-        this.snapshotSender = snapshotSender;
+        this.role = role;
         this.followers = followers;
         this.witnesses = witnesses;
     }
@@ -50,7 +50,7 @@ public final class Replicator {
     /** Sends the entries that the follower lacks, as far as its window allows. */
     public void replicateTo(Progress follower) {
         if (follower.next() <= log.base().index()) {
-            snapshotSender.offer(follower, followers);
+            role.offerSnapshot(follower.replica);
             return;
         }
         long end = witnesses.end(follower);

@@ -93,7 +93,9 @@ public final class Follower extends RoleState {
             return Environment.NO_DEADLINE;
         }
         long next = Math.min(timer.deadlineNanos(), announcer.deadlineNanos());
-        next = Math.min(next, state.repair.deadlineNanos());
+        if (state.hasRepair()) {
+            next = Math.min(next, state.repair().deadlineNanos());
+        }
         return Math.min(next, earlyCampaignNanos);
     }
 
@@ -155,8 +157,8 @@ public final class Follower extends RoleState {
         if (announcer.deadlineNanos() <= state.env.now()) {
             announcer.announce();
         }
-        if (state.repair.deadlineNanos() <= state.env.now()) {
-            state.repair.requestCopies();
+        if (state.hasRepair() && state.repair().deadlineNanos() <= state.env.now()) {
+            state.repair().requestCopies();
         }
         if (earlyCampaignNanos <= state.env.now()) {
             earlyCampaignNanos = Environment.NO_DEADLINE;
@@ -259,7 +261,7 @@ public final class Follower extends RoleState {
             hear(from);
             state.health.fullDiskLag.committed(offer.position().index());
             if (!appends.onInstallSnapshot(from, offer)) {
-                state.snapshotFetcher.onOffer(from, offer);
+                state.snapshotFetcher().onOffer(from, offer);
             }
         } else if (message instanceof InstallPosition offer) {
             hear(from);
@@ -282,7 +284,7 @@ public final class Follower extends RoleState {
             }
         } else if (message instanceof StateVerdict verdict
                 && from.equals(state.knownLeader.replica())) {
-            state.divergence.onVerdict(verdict);
+            state.divergence().onVerdict(verdict);
         } else if (message instanceof RequestReadIndex request) {
             super.onRead(new Ticket(from, request.id()), request.byLease());
         } else if (message instanceof ForwardProposal forward) {

@@ -104,7 +104,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                         state.outbox,
                         state.log,
                         state.commits,
-                        state.snapshotSender,
+                        roles,
                         followers,
                         witnesses);
         quiescence =
@@ -192,7 +192,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     public long heldByAll(long index) {
         long held = index;
         long since = state.env.now() - state.env.electionTimeoutNanos();
-        for (Progress follower : followers) {
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
             if (follower.heardNanos() >= since) { // a dead host must not pin entries in memory
                 held = Math.min(held, follower.match());
             }
@@ -243,7 +245,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             transfer = null;
         }
         long patience = state.env.stretchedTimeoutNanos() / 2;
-        for (Progress follower : followers) {
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
             if (follower.isStuck(state.env.now(), patience)) {
                 follower.probeAgain();
             } else if (state.env.isReachable(follower.replica.node())) {
@@ -282,7 +286,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     private void sendHeartbeats() {
         leases.sent();
         boolean cutOff = followers.silenceNanos() >= state.env.stretchedTimeoutNanos() / 2;
-        for (Progress follower : followers) {
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
             if (follower.isReplaced()) {
                 continue;
             }
@@ -321,7 +327,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     void onSnapshotNeeded(ReplicaId from) {
         Progress follower = followers.of(from);
         if (follower != null) {
-            state.snapshotSender.offer(follower, followers);
+            state.snapshotSender().offer(follower, followers);
         }
     }
 
@@ -471,7 +477,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
                             state.terms,
                             state.outbox,
                             state.configurations,
-                            state.divergence);
+                            state.divergence());
         }
         return comparison;
     }
@@ -605,7 +611,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
         readHandler.answerReads(); // a new membership may need fewer responses
         witnesses.updateLimit();
-        for (Progress follower : followers) {
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
             replicator.replicateTo(follower);
         }
         if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {

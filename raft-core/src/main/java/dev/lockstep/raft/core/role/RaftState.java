@@ -30,6 +30,7 @@ import dev.lockstep.raft.core.state.RoleTransitions;
 import dev.lockstep.raft.core.state.TermState;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.SnapshotMeta;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and connects the components that outlive a role. Only the roles and the dispatch layer
@@ -50,16 +51,19 @@ public final class RaftState {
     final LogTruncator truncator;
     public final PersistBuilder persists;
     public final SnapshotCatalog snapshots;
-    public final SnapshotFetcher snapshotFetcher;
-    public final SnapshotInstaller snapshotInstaller;
     public final SnapshotTaker snapshotTaker;
-    public final SnapshotSender snapshotSender;
-    public final LogRepair repair;
     public final LeasePromise promises;
     public final NonMembers nonMembers;
     public final MembershipNotifier notifier;
     public final HistoryGuard histories;
-    public final DivergenceGuard divergence;
+    private final Compaction compaction;
+    private final RoleTransitions transitions;
+    private final SnapshotRole role;
+
+    // Most replicas never need these, so they are created on first use.
+    private @Nullable SnapshotFetcher snapshotFetcher;
+    private @Nullable LogRepair repair;
+    private @Nullable DivergenceGuard divergence;
 
     RaftState(
             Environment env,
@@ -71,6 +75,8 @@ public final class RaftState {
         long snapshotIndex = snapshot == null ? 0 : snapshot.position().index();
         this.env = env;
         this.bootstrap = bootstrap;
+        this.transitions = transitions;
+        this.role = role;
         terms = new TermState(recovered.hardState());
         outbox = new Outbox(terms);
         health = new Health(env);
@@ -79,24 +85,13 @@ public final class RaftState {
         log = new LogView(recovered, configurations);
         disk = new DurabilityTracker(terms, log);
         corrupt = new CorruptEntries(log, recovered);
-        Compaction compaction = new Compaction(snapshotIndex, env.options().keptLogBytes());
+        compaction = new Compaction(snapshotIndex, env.options().keptLogBytes());
         commits =
                 new CommitQueue(env, outbox, health, log, disk, corrupt, compaction, snapshotIndex);
         truncator = new LogTruncator(env, log, disk, corrupt, commits, transitions);
         persists = new PersistBuilder(env, bootstrap, terms, health, log, disk, corrupt);
         snapshots = new SnapshotCatalog(env, outbox, log, corrupt, commits, snapshot);
-        snapshotFetcher = new SnapshotFetcher(env, terms, outbox, log, snapshots);
-        snapshotInstaller =
-                new SnapshotInstaller(
-                        env,
-                        outbox,
-                        configurations,
-                        log,
-                        compaction,
-                        commits,
-                        truncator,
-                        snapshots,
-                        role);
+
         snapshotTaker =
                 new SnapshotTaker(
                         env,
@@ -108,30 +103,8 @@ public final class RaftState {
                         commits,
                         truncator,
                         snapshots,
-                        snapshotInstaller,
                         role);
-        snapshotSender =
-                new SnapshotSender(
-                        env,
-                        terms,
-                        outbox,
-                        knownLeader,
-                        log,
-                        commits,
-                        snapshots,
-                        snapshotTaker,
-                        role);
-        repair =
-                new LogRepair(
-                        env,
-                        bootstrap,
-                        outbox,
-                        knownLeader,
-                        configurations,
-                        log,
-                        corrupt,
-                        snapshotFetcher,
-                        role);
+
         promises =
                 new LeasePromise(
                         env, terms, recovered.hardState().longestPromiseNanos(), env.now());
@@ -148,18 +121,83 @@ public final class RaftState {
                         configurations,
                         nonMembers,
                         transitions);
-        divergence = new DivergenceGuard(env, transitions);
+        if (corrupt.exist()) {
+            repair = newRepair();
+        }
+    }
+
+    public SnapshotFetcher snapshotFetcher() {
+        if (snapshotFetcher == null) {
+            snapshotFetcher = new SnapshotFetcher(env, terms, outbox, log, snapshots);
+        }
+        return snapshotFetcher;
+    }
+
+    /** Returns false if no snapshot download can be in progress. */
+    public boolean hasSnapshotFetcher() {
+        return snapshotFetcher != null;
+    }
+
+    public LogRepair repair() {
+        if (repair == null) {
+            repair = newRepair();
+        }
+        return repair;
+    }
+
+    /** Returns false if no entry is corrupt and no peer has asked for a copy of one. */
+    public boolean hasRepair() {
+        return repair != null;
+    }
+
+    private LogRepair newRepair() {
+        return new LogRepair(
+                env,
+                bootstrap,
+                outbox,
+                knownLeader,
+                configurations,
+                log,
+                corrupt,
+                snapshotFetcher(),
+                role);
+    }
+
+    public DivergenceGuard divergence() {
+        if (divergence == null) {
+            divergence = new DivergenceGuard(env, transitions);
+        }
+        return divergence;
+    }
+
+    /** Returns whether the replica halted because its hashes differ from the majority's. */
+    public boolean isDistrusted() {
+        return divergence != null && divergence.isDistrusted();
+    }
+
+    /** Returns a new installer, which has no state of its own. */
+    public SnapshotInstaller snapshotInstaller() {
+        return new SnapshotInstaller(
+                env, outbox, configurations, log, compaction, commits, truncator, snapshots, role);
+    }
+
+    /** Returns a new sender, which has no state of its own. */
+    public SnapshotSender snapshotSender() {
+        return new SnapshotSender(
+                env, terms, outbox, knownLeader, log, commits, snapshots, snapshotTaker, role);
     }
 
     /** Returns whether no snapshot is requested, being taken, being fetched or pending. */
     boolean snapshotsAreIdle() {
-        return snapshots.isIdle() && snapshotTaker.isIdle() && snapshotFetcher.isIdle();
+        return snapshots.isIdle()
+                && snapshotTaker.isIdle()
+                && (snapshotFetcher == null || snapshotFetcher.isIdle());
     }
 
     /**
      * Creates a vote handler. It is stateless and rarely needed, so idle groups do not keep one.
      */
-    public VoteHandler votes(RoleTransitions transitions) {
+    public VoteHandler votes() {
         return new VoteHandler(
                 env,
                 terms,

@@ -91,8 +91,8 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     }
 
     @Override
-    public Iterable<Progress> followers() {
-        return current instanceof Leader leader ? leader.followers() : List.of();
+    public List<Progress> followers() {
+        return current instanceof Leader leader ? leader.followers().all() : List.of();
     }
 
     @Override

@@ -34,7 +34,7 @@ final class LogRetention {
     private final LogView log;
     private final Compaction compaction;
     private final SnapshotRole role;
-    private final List<Lag> lags = new ArrayList<>(0);
+    private List<Lag> lags = List.of();
 
     /** The size of the last snapshot that contained the state. */
     private long stateBytes;
@@ -90,11 +90,16 @@ final class LogRetention {
                 released = true;
             }
         }
-        for (Progress follower : role.followers()) {
+        List<Progress> followers = role.followers();
+        for (int i = 0; i < followers.size(); i++) {
+            Progress follower = followers.get(i);
             boolean behind = follower.fetching() != 0 || follower.next() <= compaction.lastMark();
             if (behind && isHeardWithin(follower, 1) && !isTracked(follower)) {
                 Lag lag = new Lag(follower);
                 if (advance(lag)) {
+                    if (lags.isEmpty()) {
+                        lags = new ArrayList<>(); // allocated on use, to keep idle groups small
+                    }
                     lags.add(lag);
                 }
             }

@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ public final class SnapshotCatalog {
     private final CommitQueue commits;
 
     /** The durable snapshots, oldest first. */
-    private final List<Held> held = new ArrayList<>(1);
+    private List<Held> held = Collections.emptyList();
 
     /**
      * A downloaded snapshot that is not installed yet, or null. It is kept while it may be needed:
@@ -76,13 +77,18 @@ public final class SnapshotCatalog {
         this.corrupt = corrupt;
         this.commits = commits;
         if (recovered != null) {
-            held.add(new Held(recovered));
+            add(recovered);
         }
     }
 
     /** Returns whether no snapshot is being taken or waits to be installed. */
     public boolean isIdle() {
         return taking == null && pending == null;
+    }
+
+    /** Returns whether a received snapshot waits to be installed. */
+    public boolean hasPending() {
+        return pending != null;
     }
 
     boolean isTaking() {
@@ -98,6 +104,9 @@ public final class SnapshotCatalog {
     }
 
     void add(SnapshotMeta meta) {
+        if (held.isEmpty()) {
+            held = new ArrayList<>(1); // allocated on use, to keep idle groups small
+        }
         held.add(new Held(meta));
     }
 

@@ -28,7 +28,7 @@ public final class SnapshotTaker {
     private final CommitQueue commits;
     private final LogTruncator truncator;
     private final SnapshotCatalog snapshots;
-    private final SnapshotInstaller snapshotInstaller;
+
     private final SnapshotInterval interval;
     private final LogRetention retention;
 
@@ -53,7 +53,6 @@ public final class SnapshotTaker {
             CommitQueue commits,
             LogTruncator truncator,
             SnapshotCatalog snapshots,
-            SnapshotInstaller snapshotInstaller,
             SnapshotRole role) {
         this.env = env;
         this.terms = terms;
@@ -64,7 +63,7 @@ public final class SnapshotTaker {
         this.commits = commits;
         this.truncator = truncator;
         this.snapshots = snapshots;
-        this.snapshotInstaller = snapshotInstaller;
+
         this.interval = new SnapshotInterval(env.durableState() != null);
         this.retention = new LogRetention(env, outbox, log, compaction, role);
     }
@@ -153,7 +152,7 @@ public final class SnapshotTaker {
                 env.options(), index - compaction.lastIndex(), compaction.bytesSinceLast());
     }
 
-    public void onTaken(SnapshotMeta meta) {
+    public void onTaken(SnapshotMeta meta, SnapshotInstaller snapshotInstaller) {
         snapshots.setTaking(null);
         if (snapshots.isStateOfNewest(meta)) {
             snapshots.removeNewest(); // the full snapshot replaced a reference or a lost file

@@ -33,7 +33,9 @@ public final class BootstrapState {
         this.awaitsVoters = source == FounderSource.CLUSTER && held == null;
         this.mayBootstrap = mayFound;
         this.others = others;
-        this.initialNodes = initialNodes.stream().sorted().toList();
+        List<NodeId> sorted = initialNodes.stream().sorted().toList();
+        // The groups of a host can share an immutable list that is sorted already.
+        this.initialNodes = List.copyOf(sorted.equals(initialNodes) ? initialNodes : sorted);
         this.held = held;
     }
 

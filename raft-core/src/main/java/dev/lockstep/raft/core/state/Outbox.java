@@ -7,9 +7,10 @@ import dev.lockstep.raft.message.Resignation;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Collects effects between two drains. All changes to durable state are merged into one persist
@@ -21,13 +22,23 @@ public final class Outbox {
         void emitPersist(Effect.Runner runner);
     }
 
+    private static final int FIRST_CAPACITY = 4;
+
+    /** The capacity from which an array is reused, because it would have to grow again. */
+    private static final int REUSED_CAPACITY = 32;
+
     private static final UUID UNKNOWN = new UUID(0, 0);
 
     private final TermState terms;
-    private ArrayList<Effect> effects = new ArrayList<>();
 
-    /** The effects being drained. None runs twice, even if the runner throws. */
-    private ArrayList<Effect> draining = new ArrayList<>();
+    /**
+     * The pending effects, or null. A small array lasts for one drain: an idle group then holds
+     * none, and stores into a new array cost the garbage collector less than stores into an old
+     * one.
+     */
+    private Effect @Nullable [] effects;
+
+    private int count;
 
     private boolean halted;
 
@@ -37,14 +48,28 @@ public final class Outbox {
 
     /** Releases unused capacity. */
     public void shrink() {
-        effects.trimToSize();
-        draining.trimToSize();
+        if (count == 0) {
+            effects = null;
+        }
     }
 
     public void add(Effect effect) {
         if (!halted) {
-            effects.add(effect);
+            insert(count, effect);
         }
+    }
+
+    private void insert(int at, Effect effect) {
+        Effect[] all = effects;
+        if (all == null || count == all.length) {
+            all = all == null ? new Effect[FIRST_CAPACITY] : Arrays.copyOf(all, 2 * count);
+            effects = all;
+        }
+        if (at < count) {
+            System.arraycopy(all, at, all, at + 1, count - at);
+        }
+        all[at] = effect;
+        count++;
     }
 
     /**
@@ -65,9 +90,9 @@ public final class Outbox {
      * Discards all pending effects and ignores later ones: a halted replica must promise nothing.
      */
     public void halt(Fault fault) {
-        draining.clear();
-        effects.clear();
-        effects.add(new Effect.Halt(fault));
+        effects = null;
+        count = 0;
+        insert(0, new Effect.Halt(fault));
         halted = true;
     }
 
@@ -78,20 +103,28 @@ public final class Outbox {
     public void resign(List<ReplicaId> followers) {
         int at = 0; // before a Halt effect, which must be last
         for (ReplicaId follower : followers) {
-            effects.add(at++, new Effect.Send(follower, new Resignation(terms.current()), false));
+            insert(at++, new Effect.Send(follower, new Resignation(terms.current()), false));
         }
     }
 
     /** Sends a message that promises nothing from a halted replica. */
     public void sendAfterHalt(ReplicaId to, Message message) {
-        effects.add(0, new Effect.Send(to, message, false)); // a Halt effect must be last
+        insert(0, new Effect.Send(to, message, false)); // a Halt effect must be last
     }
 
     /**
      * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
      */
     public void dropDurableSends() {
-        effects.removeIf(effect -> effect instanceof Effect.Send send && send.afterPersist());
+        Effect[] all = effects;
+        int before = count;
+        effects = null;
+        count = 0;
+        for (int i = 0; all != null && i < before; i++) {
+            if (!(all[i] instanceof Effect.Send send && send.afterPersist())) {
+                insert(count, all[i]);
+            }
+        }
     }
 
     /**
@@ -103,17 +136,27 @@ public final class Outbox {
             if (!halted) {
                 changes.emitPersist(runner);
             }
-            ArrayList<Effect> none = draining;
-            draining = effects;
-            effects = none;
-            try {
-                for (int i = 0; i < draining.size(); i++) {
-                    draining.get(i).runOn(runner);
-                }
-            } finally {
-                draining.clear();
-            }
-        } while (!effects.isEmpty());
+            runPending(runner);
+        } while (count > 0);
+    }
+
+    /** No effect runs twice, even if the runner throws, and none runs after a halt discarded it. */
+    private void runPending(Effect.Runner runner) {
+        Effect[] draining = effects;
+        int end = count;
+        if (draining == null || end == 0) {
+            return;
+        }
+        effects = null;
+        count = 0;
+        boolean wasHalted = halted;
+        for (int i = 0; i < end && halted == wasHalted; i++) {
+            draining[i].runOn(runner);
+        }
+        if (effects == null && draining.length >= REUSED_CAPACITY) {
+            Arrays.fill(draining, 0, end, null);
+            effects = draining;
+        }
     }
 
     /** Returns an address for whichever replica runs on the node; messages are routed by node. */
