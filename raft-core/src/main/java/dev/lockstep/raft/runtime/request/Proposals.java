@@ -48,6 +48,8 @@ public final class Proposals {
     /** Stands for each queue until its first use, to keep idle groups small. Always empty. */
     private static final ArrayDeque<Proposal> UNUSED = new ArrayDeque<>(0);
 
+    private static final Proposal[] NONE = {};
+
     private final long backoffNanos;
     private final Supplier<Duration> retryHint;
     private final PendingBytes pendingBytes;
@@ -666,11 +668,14 @@ public final class Proposals {
     }
 
     /**
-     * Returns the proposal waiting for each committed entry, or null where there is none. Terms are
-     * compared because one message can depose a leader and commit other entries at the same
-     * indexes.
+     * Returns the proposal waiting for each committed entry, or null where there is none. The array
+     * is empty if no proposal waits at all. Terms are compared because one message can depose a
+     * leader and commit other entries at the same indexes.
      */
     public @Nullable Proposal[] takeFor(List<Entry> entries) {
+        if (admitted.isEmpty()) {
+            return NONE;
+        }
         @Nullable Proposal[] found = new Proposal[entries.size()];
         for (int i = 0; i < found.length && !admitted.isEmpty(); i++) {
             Entry entry = entries.get(i);
