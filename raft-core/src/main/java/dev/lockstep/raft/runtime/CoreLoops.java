@@ -142,7 +142,11 @@ final class CoreLoops implements HostFailureDetector.Groups {
         if (all.size() == 1) {
             return first;
         }
-        GroupHandle handle = open.apply(group);
+        CoreLoop owner = first.ownerOf(group);
+        if (owner != null) {
+            return owner;
+        }
+        GroupHandle handle = open.apply(group); // its replica may still be opening
         return handle == null ? first : handle.coreLoop();
     }
 

@@ -120,10 +120,12 @@ final class TransportReceiver implements Transport.Receiver {
         }
     }
 
-    /** Only the first loop needs this signal; posting a message wakes the others. */
     @Override
     public void endOfBatch() {
-        loops.first().endOfBatch();
+        List<CoreLoop> all = loops.all();
+        for (int i = 0; i < all.size(); i++) {
+            all.get(i).endOfBatch();
+        }
     }
 
     @Override

@@ -10,8 +10,10 @@ import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.CoreScheduler;
+import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.loop.InboundLimiter;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.runtime.monitor.GroupView;
@@ -68,6 +70,14 @@ public final class CoreLoop implements CoreScheduler {
 
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
+    private final TaskLists<GroupTurn.Task> tasks = new TaskLists<>();
+
+    /** The loop of each open replica. All loops of a host share one table. */
+    private final GroupTable<CoreLoop> owners;
+
+    /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
+    private boolean hasUnannouncedMessages;
+
     private final TimerBarrier timerBarrier = new TimerBarrier(this);
     private volatile EventLoop loop = NotStarted.LOOP;
     private volatile @Nullable EventLoop transportLoop;
@@ -116,6 +126,7 @@ public final class CoreLoop implements CoreScheduler {
         this.inbound = new InboundLimiter(budget);
         CoreLoop first = this.failureDetector.host();
         this.shared = first == this ? new SharedAccounts(budget) : first.shared;
+        this.owners = first == this ? new GroupTable<>() : first.owners;
     }
 
     /**
@@ -236,6 +247,19 @@ public final class CoreLoop implements CoreScheduler {
 
     TimerBarrier timerBarrier() {
         return timerBarrier;
+    }
+
+    TaskLists<GroupTurn.Task> tasks() {
+        return tasks;
+    }
+
+    GroupTable<CoreLoop> owners() {
+        return owners;
+    }
+
+    /** Returns the host's loop on which the group's replica is open, or null. Thread-safe. */
+    public @Nullable CoreLoop ownerOf(long group) {
+        return owners.get(group);
     }
 
     public Replicas replicas() {
@@ -385,11 +409,16 @@ public final class CoreLoop implements CoreScheduler {
         }
         long bytes = InboundLimiter.bytesOf(envelope.message());
         if (inbound.tryAcquire(envelope.message(), bytes)) {
-            post(
+            postQuietly(
                     () -> {
                         inbound.delivered(envelope.message(), bytes);
                         deliver(envelope);
                     });
+            if (!inTransportLoop()) {
+                runSoon();
+            } else if (!hasUnannouncedMessages) {
+                hasUnannouncedMessages = true; // one wakeup and one batch for the whole read
+            }
         } else {
             LOG.debug(
                     "Loop {} is overloaded; dropped {} from {} for group key {}",
@@ -419,6 +448,9 @@ public final class CoreLoop implements CoreScheduler {
     public void endOfBatch() {
         if (loop.inLoop() && (!due.isEmpty() || unflushed)) {
             runSoon(); // deferred, so that other connections can add to the batch
+        } else if (hasUnannouncedMessages && inTransportLoop()) {
+            hasUnannouncedMessages = false;
+            runSoon();
         }
     }
 

@@ -2,6 +2,7 @@ package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
+import dev.lockstep.raft.runtime.loop.TaskLists;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.EventLoop;
 import org.jspecify.annotations.Nullable;
@@ -17,18 +18,22 @@ public final class GroupTurn {
 
     private final CoreLoop host;
     private final GroupLogger log;
-    private @Nullable Task first;
-    private @Nullable Task last;
+
+    // The ends of this group's list in the loop's tasks.
+    private int first = TaskLists.NONE;
+    private int last = TaskLists.NONE;
+
+    /** Whether the replica has closed, so that no later turn would run a deferred task. */
+    private boolean detached;
 
     /** Whether a turn is scheduled. */
     private boolean due;
 
     private @Nullable Replica replica;
 
-    /** A queue node. Running it on the core loop enqueues it for the group's turn. */
+    /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
     abstract static class Task implements Runnable {
         private final GroupTurn turn;
-        private @Nullable Task next;
 
         Task(GroupTurn turn) {
             this.turn = turn;
@@ -92,13 +97,11 @@ public final class GroupTurn {
      * @param awaited whether to schedule a turn for it
      */
     void add(Task queued, boolean awaited) {
-        if (last == null) {
-            first = queued;
-        } else {
-            last.next = queued;
+        last = host.tasks().append(last, queued);
+        if (first == TaskLists.NONE) {
+            first = last;
         }
-        last = queued;
-        if (awaited) {
+        if (awaited || detached) {
             schedule();
         }
     }
@@ -113,6 +116,7 @@ public final class GroupTurn {
     /** Sets the replica to drain at the end of each turn, or null for none. */
     void attach(@Nullable Replica open) {
         replica = open;
+        detached = open == null;
     }
 
     /** Schedules a turn, because there may be new effects or a new deadline. */
@@ -125,10 +129,12 @@ public final class GroupTurn {
 
     /** Runs the turn. The core loop calls this once each time that it is scheduled. */
     void runTurn() {
-        for (Task queued = first; queued != null; queued = first) {
-            first = queued.next;
-            queued.next = null; // a request that has to wait must not keep later tasks reachable
-            last = first == null ? null : last;
+        TaskLists<Task> tasks = host.tasks();
+        while (first != TaskLists.NONE) {
+            int slot = first;
+            first = tasks.next(slot);
+            last = first == TaskLists.NONE ? first : last;
+            Task queued = tasks.take(slot);
             try {
                 queued.perform();
             } catch (Throwable e) {
@@ -147,7 +153,7 @@ public final class GroupTurn {
             open.memory.endOfTurn();
         }
         due = false;
-        if (first != null) {
+        if (first != TaskLists.NONE) {
             schedule();
         }
     }

@@ -9,6 +9,7 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import dev.lockstep.raft.runtime.loop.GroupTable;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.monitor.PeerDelays;
 import java.util.HashMap;
@@ -29,7 +30,7 @@ public final class Replicas {
     private static final int MANY = 32;
 
     private final CoreLoop host;
-    private final Map<Long, Replica> byKey = new HashMap<>();
+    private final GroupTable<Replica> byKey = new GroupTable<>();
     private LogRoom room = LogRoom.ENOUGH;
     private @Nullable Fault diskFull;
 
@@ -62,6 +63,7 @@ public final class Replicas {
 
     void add(Replica replica) {
         byKey.put(replica.key(), replica);
+        host.owners().put(replica.key(), host);
         if (room != LogRoom.ENOUGH) {
             replica.spaceChanged(room, diskFull);
         }
@@ -77,6 +79,7 @@ public final class Replicas {
 
     void remove(Replica replica) {
         byKey.remove(replica.key(), replica);
+        host.owners().remove(replica.key(), host);
         replica.memory.close();
         replica.loader.close();
     }

@@ -1,0 +1,37 @@
+package dev.lockstep.raft.runtime.replica;
+
+import dev.lockstep.raft.spi.EventLoop;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Lets all leaders whose heartbeats are due at the same time share one timer of the event loop. The
+ * deadlines are near, so nothing is ever cancelled. Confined to the core loop.
+ */
+final class HeartbeatTimers {
+    private final CoreLoop host;
+    private final Map<Long, List<DeadlineTimer>> byDeadline = new HashMap<>();
+
+    HeartbeatTimers(CoreLoop host) {
+        this.host = host;
+    }
+
+    void add(long deadlineNanos, DeadlineTimer timer) {
+        List<DeadlineTimer> due = byDeadline.get(deadlineNanos);
+        if (due == null) {
+            due = new ArrayList<>();
+            byDeadline.put(deadlineNanos, due);
+            EventLoop.Cancellation unused = host.at(deadlineNanos, () -> fire(deadlineNanos));
+        }
+        due.add(timer);
+    }
+
+    private void fire(long deadlineNanos) {
+        List<DeadlineTimer> due = byDeadline.remove(deadlineNanos);
+        if (due != null) {
+            due.forEach(timer -> timer.reached(deadlineNanos));
+        }
+    }
+}
