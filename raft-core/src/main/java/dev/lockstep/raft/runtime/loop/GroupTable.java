@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class GroupTable<V> {
     private final StampedLock lock = new StampedLock();
     private Slots<V> slots = new Slots<>(16);
-    private volatile int size;
+    private int size;
 
     /** Arrays of one length, a power of two, of which at most half is in use. */
     private static final class Slots<V> {
@@ -65,6 +65,7 @@ public final class GroupTable<V> {
         }
     }
 
+    /** Returns the number of keys. Exact only on the thread that changes the table. */
     public int size() {
         return size;
     }
@@ -77,7 +78,7 @@ public final class GroupTable<V> {
                 if (2 * size >= slots.keys.length) {
                     grow();
                 }
-                size = size + 1;
+                size++;
             }
             slots.set(slots.find(key), key, value);
         } finally {
@@ -112,7 +113,7 @@ public final class GroupTable<V> {
                 }
             }
             slots.set(gap, 0, null);
-            size = size - 1;
+            size--;
         } finally {
             lock.unlockWrite(stamp);
         }

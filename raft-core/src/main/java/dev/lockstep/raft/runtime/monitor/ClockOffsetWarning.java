@@ -21,6 +21,11 @@ public final class ClockOffsetWarning {
         this.log = log;
     }
 
+    /** Returns whether an offset is large enough to warn of. */
+    public static boolean isExcessive(long offsetMillis) {
+        return Math.abs(offsetMillis) > THRESHOLD_MILLIS;
+    }
+
     /**
      * Logs a warning if one is due. That takes two measurements in a row, because a process pause
      * between the readings of the two clocks distorts one.
@@ -29,7 +34,7 @@ public final class ClockOffsetWarning {
      */
     public void measured(long nowNanos, long offsetMillis) {
         boolean exceededBefore = exceeded;
-        exceeded = Math.abs(offsetMillis) > THRESHOLD_MILLIS;
+        exceeded = isExcessive(offsetMillis);
         if (exceeded && exceededBefore && (!warned || nowNanos - warnedNanos >= INTERVAL_NANOS)) {
             warned = true;
             warnedNanos = nowNanos;

@@ -78,6 +78,7 @@ public final class CoreLoop implements CoreScheduler {
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
 
+    private final HeartbeatTimers heartbeats = new HeartbeatTimers(this);
     private final TimerBarrier timerBarrier = new TimerBarrier(this);
     private volatile EventLoop loop = NotStarted.LOOP;
     private volatile @Nullable EventLoop transportLoop;
@@ -243,6 +244,10 @@ public final class CoreLoop implements CoreScheduler {
 
     SharedAccounts shared() {
         return shared;
+    }
+
+    HeartbeatTimers heartbeats() {
+        return heartbeats;
     }
 
     TimerBarrier timerBarrier() {

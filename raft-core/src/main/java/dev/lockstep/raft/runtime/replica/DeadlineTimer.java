@@ -1,37 +1,60 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.spi.EventLoop;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wakes a replica at its earliest deadline. Deadlines usually move later; the existing timer then
  * fires early once and is set again. Confined to the core loop.
  */
-final class DeadlineTimer {
-    private final GroupTurn turn;
-    private final Runnable wake;
+final class DeadlineTimer extends GroupTurn.Task {
+    private final Replica replica;
     private long setNanos = Long.MAX_VALUE;
-    private EventLoop.Cancellation set = () -> {};
 
-    DeadlineTimer(GroupTurn turn, Runnable wake) {
-        this.turn = turn;
-        this.wake = wake;
+    /** Null unless this replica has a timer of its own on the event loop. */
+    private EventLoop.@Nullable Cancellation own;
+
+    DeadlineTimer(Replica replica, GroupTurn turn) {
+        super(turn);
+        this.replica = replica;
     }
 
-    void setFor(long deadlineNanos) {
+    /**
+     * Ensures a wakeup no later than the deadline.
+     *
+     * @param isHeartbeat whether the other leaders of the loop have the same deadline
+     */
+    void setFor(long deadlineNanos, boolean isHeartbeat) {
         if (deadlineNanos < setNanos) {
-            set.cancel();
+            cancel();
             setNanos = deadlineNanos;
-            set = turn.at(deadlineNanos, this::fire);
+            if (isHeartbeat) {
+                replica.host.heartbeats().add(deadlineNanos, this);
+            } else {
+                own = replica.host.at(deadlineNanos, this);
+            }
+        }
+    }
+
+    /** Schedules the wakeup, unless another deadline has replaced this one. */
+    void reached(long deadlineNanos) {
+        if (deadlineNanos == setNanos) {
+            run();
         }
     }
 
     void cancel() {
-        set.cancel();
+        if (own != null) {
+            own.cancel();
+            own = null;
+        }
     }
 
-    private void fire() {
+    @Override
+    void perform() {
         setNanos = Long.MAX_VALUE;
-        set = () -> {}; // nothing left to cancel
-        wake.run();
+        cancel(); // an earlier deadline may have been set since this wakeup was queued
+        replica.step(Event.Wake.INSTANCE);
     }
 }

@@ -29,6 +29,7 @@ public final class GroupTurn {
     /** Whether a turn is scheduled. */
     private boolean due;
 
+    private boolean runsTasks;
     private @Nullable Replica replica;
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
@@ -111,6 +112,11 @@ public final class GroupTurn {
         return due;
     }
 
+    /** Returns whether the turn is running its tasks, which precede the drain. */
+    boolean runsTasks() {
+        return runsTasks;
+    }
+
     // ---- on the core loop ----
 
     /** Sets the replica to drain at the end of each turn, or null for none. */
@@ -130,6 +136,7 @@ public final class GroupTurn {
     /** Runs the turn. The core loop calls this once each time that it is scheduled. */
     void runTurn() {
         TaskLists<Task> tasks = host.tasks();
+        runsTasks = true;
         while (first != TaskLists.NONE) {
             int slot = first;
             first = tasks.next(slot);
@@ -142,6 +149,7 @@ public final class GroupTurn {
                 log.bug(LOG, "A task of group {} failed; this is a bug", e);
             }
         }
+        runsTasks = false;
         Replica open = replica;
         if (open != null) {
             try {

@@ -3,6 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.message.SnapshotChunk;
@@ -35,7 +36,6 @@ import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
-import dev.lockstep.raft.runtime.request.ReplyGrace;
 import dev.lockstep.raft.runtime.snapshot.DownloadAdmission;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
@@ -57,9 +57,6 @@ import org.slf4j.Logger;
  */
 public final class Replica implements SnapshotOwner {
     private static final Logger LOG = Loggers.of(Replica.class);
-
-    /** The most read index requests that stay outstanding for one read. */
-    private static final int MAX_REQUESTS_PER_READ = 8;
 
     final GroupId group;
     private final long key;
@@ -88,17 +85,17 @@ public final class Replica implements SnapshotOwner {
     final ReplicaMessages messages;
     final ReplicaEffects effects;
     final LogClockSync logTime;
-    private final ClockOffsetWarning clockWarning;
     private final ReplicaQuiescence quiescence;
-    private final ReplyGrace replyGrace;
     private final ApplyHandoff handoff;
     private final DeadlineTimer timer;
-    private final TimerBarrier timerBarrier;
     private long drainNanos;
     private long nextBusyReportNanos = Long.MIN_VALUE;
 
     /** Null if metrics are disabled. */
     final @Nullable ReplicaMeter meter;
+
+    /** Null until the log time has been far from the wall clock. */
+    private @Nullable ClockOffsetWarning clockWarning;
 
     private boolean closed;
 
@@ -106,8 +103,15 @@ public final class Replica implements SnapshotOwner {
     private long clockNanos;
     private long clockWallMillis;
 
-    /** Whether a batch of proposals is being offered. Its steps share one reading of the clocks. */
-    private boolean offering;
+    /**
+     * Whether steps reuse that reading. The tasks of a turn share one, and so do the proposals of a
+     * drain. Each was queued before the reading, so no promise to a leader starts too early, and a
+     * timer or a stall is at worst noticed at the next reading. Read requests never share one.
+     */
+    private boolean sharesClocks;
+
+    /** Whether the last step was a proposal at this reading, which left no timer due. */
+    private boolean followsProposal;
 
     final ReplicaMemory memory;
     final AppendThrottle throttle;
@@ -135,7 +139,6 @@ public final class Replica implements SnapshotOwner {
         this.memory = new ReplicaMemory(core, host, handle.turn());
         this.throttle = new AppendThrottle(core, memory);
         this.host = host;
-        this.timerBarrier = host.timerBarrier();
         this.turn = handle.turn();
         this.loader =
                 new EntryLoader(
@@ -149,13 +152,12 @@ public final class Replica implements SnapshotOwner {
         this.options = options;
         this.view = handle.view();
         this.logTime = new LogClockSync(core, host.clock(), messages::sendSoon);
-        this.clockWarning = new ClockOffsetWarning(group, handle.log());
         view.logClock(logTime.clock());
         this.publisher = new StatusPublisher(group, core.self(), view, listener, handle.log());
         this.peerList = new PeerListCheck(core, handle);
         this.writes = new ReplicaWrites(group, this, core, host, turn);
         this.quiescence = new ReplicaQuiescence(this, core, host, publisher);
-        this.timer = new DeadlineTimer(turn, () -> step(Event.Wake.INSTANCE));
+        this.timer = new DeadlineTimer(this, turn);
         this.meter =
                 host.metrics() == RaftMetrics.NONE
                         ? null
@@ -169,7 +171,6 @@ public final class Replica implements SnapshotOwner {
                         messages::sendSoon,
                         view,
                         () -> host.replicas().connections());
-        this.replyGrace = new ReplyGrace(options.electionTimeout().toNanos());
         this.copies = new CopyCountRequests();
         this.replies =
                 new ReplySender(
@@ -375,31 +376,16 @@ public final class Replica implements SnapshotOwner {
     public void step(Event event) {
         if (!closed) {
             try {
-                if (!offering) {
-                    readClocks();
-                }
-                long now = clockNanos;
-                long wallMillis = clockWallMillis;
-                long logMillis = logTime.advance(now, wallMillis);
-                if (event instanceof Event.Wake) {
-                    messages.probePeers(now);
-                }
-                if (wakeNanos() <= now
-                        || (event instanceof Event.Received received
-                                && received.message() instanceof RequestPreVote)) {
-                    updateSlowdown(now);
-                    for (Event.SlowLink link : slowLinks(now)) {
-                        core.step(now, wallMillis, link);
-                    }
-                }
-                if (hostStalled(now)) {
-                    core.step(now, wallMillis, logMillis, new Event.StoodStill());
-                }
-                core.step(now, wallMillis, logMillis, event);
-                // After the event, which may be the response that keeps the leader from stepping
-                // down at this heartbeat.
-                if (core.role() == Role.LEADER && wakeNanos() <= now) {
-                    core.step(now, wallMillis, logMillis, Event.Beat.INSTANCE);
+                long now = nowNanos();
+                boolean isProposal =
+                        event instanceof Event.Propose
+                                || (event instanceof Event.Received received
+                                        && received.message() instanceof ForwardProposal);
+                if (isProposal && followsProposal) {
+                    core.step(now, clockWallMillis, logTime.clock().millisAt(now), event);
+                } else {
+                    stepWithTimers(now, clockWallMillis, event);
+                    followsProposal = isProposal;
                 }
             } catch (Throwable e) {
                 haltOnBug(e);
@@ -409,16 +395,51 @@ public final class Replica implements SnapshotOwner {
         }
     }
 
+    private void stepWithTimers(long now, long wallMillis, Event event) {
+        long logMillis = logTime.advance(now, wallMillis);
+        if (event instanceof Event.Wake) {
+            messages.probePeers(now);
+        }
+        if (wakeNanos() <= now
+                || (event instanceof Event.Received received
+                        && received.message() instanceof RequestPreVote)) {
+            updateSlowdown(now);
+            for (Event.SlowLink link : slowLinks(now)) {
+                core.step(now, wallMillis, link);
+            }
+        }
+        if (hostStalled(now)) {
+            core.step(now, wallMillis, logMillis, new Event.StoodStill());
+        }
+        core.step(now, wallMillis, logMillis, event);
+        // After the event, which may be the response that keeps the leader from stepping down at
+        // this heartbeat.
+        if (core.role() == Role.LEADER && wakeNanos() <= now) {
+            core.step(now, wallMillis, logMillis, Event.Beat.INSTANCE);
+        }
+    }
+
+    /** Returns the time of the current event; see {@link #sharesClocks}. */
+    long nowNanos() {
+        if (!sharesClocks) {
+            readClocks();
+            sharesClocks = turn.runsTasks();
+        }
+        return clockNanos;
+    }
+
     private void updateSlowdown(long now) {
         core.slowdown(host.replicas().delays().slowdown(core, view.configuration(), now));
     }
 
+    /** Reads both clocks together, or the time between the readings would count as an offset. */
     private void readClocks() {
+        followsProposal = false;
         clockNanos = host.clock().nanoTime();
         clockWallMillis = host.clock().wallMillis();
     }
 
-    private List<Event.SlowLink> slowLinks(long now) {
+    List<Event.SlowLink> slowLinks(long now) {
         return host.failureDetector()
                 .links()
                 .slowLinks(host.replicas().connections().keySet(), now);
@@ -430,7 +451,7 @@ public final class Replica implements SnapshotOwner {
         long timeout = core.slowdown() * options.electionTimeout().toNanos() / 2;
         long deadline = core.deadlineNanos();
         return deadline <= now - timeout
-                || (timerBarrier.isTransportStalled(now, timeout)
+                || (host.timerBarrier().isTransportStalled(now, timeout)
                         && (core.role() == Role.LEADER || deadline <= now));
     }
 
@@ -463,25 +484,26 @@ public final class Replica implements SnapshotOwner {
         if (closed) {
             return;
         }
-        long now = host.clock().nanoTime();
+        sharesClocks = false;
+        readClocks();
+        long now = clockNanos;
         drainNanos = now;
+        followLogTime(now, clockWallMillis);
         messages.reportUnsent();
         if (throttle.isWaiting()) {
             throttle.resume(this::step);
         }
         memory.beforeDrain();
         reportBusy(now);
-        gate.update(now);
-        expire(now);
-        followLogTime();
-        runEffects(() -> offer(now));
+        requests.expire(now);
+        offerAndRunEffects(now);
         if (core.commitIndex() > applyTracker.submittedIndex() || memory.awaitsStateMachine()) {
             applyTracker.awaitSubmitted();
         }
         startBatches(now);
-        reads.run(applyTracker.submittedIndex(), applier.queries()::query);
+        requests.runReads(applyTracker.submittedIndex());
         updateView();
-        handle.admission().viewUpdated(proposals.refusedBytes(), now);
+        long requestDeadline = requests.endDrain(now);
         if (meter != null) {
             meter.committedUpTo(core.commitIndex(), now);
         }
@@ -491,7 +513,7 @@ public final class Replica implements SnapshotOwner {
         if (core.slowdown() > 1) {
             updateSlowdown(now); // timers return to normal as soon as the peers do
         }
-        arm(now);
+        arm(requestDeadline);
         writes.endOfTurn();
         view.noLeaderCause(NoLeaderCause.of(core, view, host.replicas().connections()));
     }
@@ -505,12 +527,28 @@ public final class Replica implements SnapshotOwner {
     }
 
     /**
-     * Runs an action and then the core's effects. A failure in either halts the replica, because
-     * effects are matched to offered proposals by their order.
+     * Offers the waiting requests, and then runs the core's effects. A failure in either halts the
+     * replica, because effects are matched to offered proposals by their order.
      */
-    private void runEffects(Runnable before) {
+    private void offerAndRunEffects(long now) {
         try {
-            before.run();
+            if (requests.mayOffer(now)) {
+                sharesClocks = true;
+                try {
+                    requests.offerProposals(now);
+                } finally {
+                    sharesClocks = false;
+                }
+                requests.offerReads(now);
+            }
+        } catch (Throwable e) {
+            haltOnBug(e);
+        }
+        runEffects();
+    }
+
+    private void runEffects() {
+        try {
             core.drainEffects(effects);
         } catch (Throwable e) {
             haltOnBug(e);
@@ -525,19 +563,22 @@ public final class Replica implements SnapshotOwner {
         publisher.updateLeadership(established ? core.term() : 0);
     }
 
-    /** Reads both clocks together, or the time spent in this turn would count as an offset. */
-    private void followLogTime() {
-        readClocks();
-        long now = clockNanos;
-        long wallMillis = clockWallMillis;
+    private void followLogTime(long now, long wallMillis) {
         long logMillis = logTime.advance(now, wallMillis);
         logTime.askLeaderIfDue(now);
-        clockWarning.measured(now, logMillis - wallMillis);
-        sessionExpiry.drain(now, logMillis, core.appliedIndex());
+        if (clockWarning == null && ClockOffsetWarning.isExcessive(logMillis - wallMillis)) {
+            clockWarning = new ClockOffsetWarning(group, log());
+        }
+        if (clockWarning != null) {
+            clockWarning.measured(now, logMillis - wallMillis);
+        }
+        if (leads()) {
+            sessionExpiry.drain(now, logMillis, core.appliedIndex());
+        }
     }
 
     private void updateView() {
-        view.update(core, proposals.unfinished());
+        view.update(core, requests.unfinishedProposals());
     }
 
     /** Returns the peers' progress, and updates the view to match. */
@@ -551,10 +592,6 @@ public final class Replica implements SnapshotOwner {
         return CopyCountRequests.count(peers(), view.configuration(), index);
     }
 
-    private long replyDeadlineNanos() {
-        return replyGrace.extend(core.leader(), proposals.replyDeadlineNanos());
-    }
-
     /** Keeps a leader whose state machine is merely slow from transferring leadership. */
     private void reportBusy(long now) {
         if (core.role() == Role.LEADER
@@ -563,47 +600,6 @@ public final class Replica implements SnapshotOwner {
                 && handle.applyQueue().load().isBusy(now)) {
             nextBusyReportNanos = now + options.heartbeatInterval().toNanos() / 2;
             step(new Event.Applying());
-        }
-    }
-
-    private void expire(long now) {
-        if (proposals.replyDeadlineNanos() <= now) {
-            replyGrace.update(core.leader(), slowLinks(now), proposals.replyDeadlineNanos(), now);
-        }
-        if (replyDeadlineNanos() <= now) {
-            proposals.expireReplies(now);
-        }
-        if (proposals.deadlineNanos() <= now) {
-            proposals.expire(now, view.noLeaderCause());
-        }
-        if (!reads.isEmpty() && reads.deadlineNanos() <= now) {
-            reads.expire(
-                    now,
-                    (read, why) -> read.fail(NoLeaderCause.explain(why, view.noLeaderCause())));
-        }
-    }
-
-    private void offer(long now) {
-        if (effects.leader() == null || now < effects.retryNanos()) {
-            return;
-        }
-        proposals.resume(now);
-        offering = true;
-        try {
-            gate.offerUrgent();
-            if (now >= proposals.holdUntilNanos()) {
-                gate.offer(now);
-            }
-        } finally {
-            offering = false;
-        }
-        if (effects.role() != Role.LEADER) {
-            long timeout = options.electionTimeout().toNanos() / 2;
-            reads.retry(now - timeout);
-            reads.forget(now - MAX_REQUESTS_PER_READ * timeout);
-        }
-        if (reads.hasFresh()) {
-            reads.requestIndex(now, this::step);
         }
     }
 
@@ -621,30 +617,13 @@ public final class Replica implements SnapshotOwner {
         return Math.floorDiv(deadline, interval) * interval;
     }
 
-    private void arm(long now) {
-        long deadline = Math.min(wakeNanos(), proposals.deadlineNanos());
-        if (!reads.isEmpty()) {
-            deadline = Math.min(deadline, reads.deadlineNanos());
+    private void arm(long requestDeadlineNanos) {
+        long wakeNanos = wakeNanos();
+        long deadline = Math.min(wakeNanos, requestDeadlineNanos);
+        if (leads()) {
+            deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
         }
-        if (reads.awaitsIndex()) {
-            deadline = Math.min(deadline, now + options.electionTimeout().toNanos() / 2);
-        }
-        deadline = Math.min(deadline, Math.max(replyDeadlineNanos(), now + 1));
-        deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
-        boolean isLed = effects.leader() != null;
-        if (isLed && proposals.resumeNanos() != Long.MAX_VALUE) {
-            deadline = Math.min(deadline, Math.max(proposals.resumeNanos(), effects.retryNanos()));
-        }
-        if (gate.isHolding()) {
-            deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
-        } else if (isLed && proposals.isWaiting() && !gate.awaitsResults()) {
-            long offerNanos = Math.max(effects.retryNanos(), proposals.holdUntilNanos());
-            deadline = Math.min(deadline, Math.max(offerNanos, now + 1));
-        }
-        if (isLed && (reads.hasFresh() || proposals.hasUrgent())) {
-            deadline = Math.min(deadline, Math.max(effects.retryNanos(), now + 1));
-        }
-        timer.setFor(deadline);
+        timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
 
     void failIfHalted() {
@@ -686,7 +665,8 @@ public final class Replica implements SnapshotOwner {
             reads.failAll(read -> read.fail(why));
             failWaiting(why);
             if (leads()) { // no successor took over, so spare the followers an election timeout
-                runEffects(() -> step(new Event.Resign()));
+                step(new Event.Resign());
+                runEffects();
             }
             publishLeadership();
         } finally {

@@ -41,14 +41,16 @@ final class ReplicaMessages {
 
     private final Replica replica;
 
-    /** Appends that the transport has rejected since the last drain. */
-    private final List<Event.Unsent> unsent = new ArrayList<>();
+    /** Appends that the transport has rejected since the last drain, or null if none. */
+    private @Nullable List<Event.Unsent> unsent;
 
     /** Allocated on use, to keep idle groups small. */
     private @Nullable Uploads uploads;
 
-    /** The latest heartbeat that waits for the group's turn. */
-    private @Nullable Heartbeat newestHeartbeat;
+    // The number of heartbeats that wait for the group's turn, and the latest of them.
+    private int queuedHeartbeats;
+    private long newestTerm;
+    private long newestRound;
 
     ReplicaMessages(Replica replica) {
         this.replica = replica;
@@ -58,8 +60,10 @@ final class ReplicaMessages {
 
     /** Queues a message for the group's turn. */
     void arrived(ReplicaId from, Message message) {
-        if (message instanceof Heartbeat heartbeat && replica.host.replicas().areMany()) {
-            newestHeartbeat = heartbeat;
+        if (message instanceof Heartbeat heartbeat) {
+            queuedHeartbeats++;
+            newestTerm = heartbeat.term();
+            newestRound = heartbeat.round();
         }
         replica.turn.add(
                 new GroupTurn.Task(replica.turn) {
@@ -75,14 +79,11 @@ final class ReplicaMessages {
      * Returns whether a later heartbeat of the same leader is queued. Skipping the earlier ones
      * keeps a loop that lags from having more to do in each batch than in the one before.
      */
-    @SuppressWarnings("ReferenceEquality") // successive heartbeats are often equal
     private boolean isSuperseded(Heartbeat heartbeat) {
-        Heartbeat newest = newestHeartbeat;
-        if (newest == null || newest == heartbeat) {
-            newestHeartbeat = null;
-            return false;
-        }
-        return newest.term() == heartbeat.term() && newest.round() >= heartbeat.round();
+        return --queuedHeartbeats > 0
+                && replica.host.replicas().areMany()
+                && newestTerm == heartbeat.term()
+                && newestRound >= heartbeat.round();
     }
 
     private void receive(ReplicaId from, Message message) {
@@ -90,6 +91,9 @@ final class ReplicaMessages {
             return;
         }
         replica.quiescence().applyPendingSuspicion();
+        if (message instanceof ForwardProposal || message instanceof ProposalReply) {
+            replica.requests.proposalsChanged();
+        }
         if (message instanceof ForwardProposal forward) {
             replica.handle.lifecycle().proposalForwarded();
             if (forward.isUrgent()) {
@@ -126,14 +130,14 @@ final class ReplicaMessages {
                 && replica.handle.admission().isCacheOverfull()) {
             replica.replies.to(from, forward.id()).notDone(replica.proposals.overloaded());
         } else if (message instanceof ForwardProposal forward
-                && replica.gate.intercept(from, forward, replica.host.clock().nanoTime())) {
+                && replica.gate.intercept(from, forward, replica.nowNanos())) {
             replica.turn.schedule();
         } else if (message instanceof ProposalReply reply
                 && !replica.proposals.awaitsReply(reply.id())
                 && (replica.admin.replied(from, reply) || replica.copies.replied(reply))) {
             replica.turn.schedule();
         } else if (message instanceof ProposalReply reply) {
-            long now = replica.host.clock().nanoTime();
+            long now = replica.nowNanos();
             if (reply.outcome() == ProposalReply.Outcome.OVERLOADED) {
                 replica.handle.admission().refusedByLeader(Proposals.hintOf(reply), now);
             }
@@ -230,6 +234,7 @@ final class ReplicaMessages {
         replica.logTime.beforeSending(effect.to(), effect.message());
         if (!send(effect.to(), effect.message())
                 && effect.message() instanceof AppendEntries append) {
+            unsent = unsent == null ? new ArrayList<>() : unsent;
             unsent.add(new Event.Unsent(effect.to(), append));
         }
     }
@@ -277,9 +282,10 @@ final class ReplicaMessages {
 
     /** Reports rejected appends to the core, which resends them. */
     void reportUnsent() {
-        if (!unsent.isEmpty()) {
-            unsent.forEach(replica::step);
-            unsent.clear();
+        List<Event.Unsent> rejected = unsent;
+        if (rejected != null) {
+            unsent = null;
+            rejected.forEach(replica::step);
         }
     }
 }

@@ -8,13 +8,18 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.admin.CopyCountRequests;
 import dev.lockstep.raft.runtime.admin.Waiter;
+import dev.lockstep.raft.runtime.apply.ProposalGate;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.Proposals;
+import dev.lockstep.raft.runtime.request.Reads;
+import dev.lockstep.raft.runtime.request.ReplyGrace;
 import dev.lockstep.raft.spi.EventLoop;
 import dev.lockstep.raft.spi.ReadLevel;
 import java.util.List;
@@ -23,12 +28,25 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Handles the requests of local clients and operators for one replica. Confined to the core loop.
+ * Handles the requests of local clients and operators for one replica, and offers and expires the
+ * pending ones in each drain. A replica without proposals or reads skips their components, which
+ * would be cache misses. Confined to the core loop.
  */
 final class ReplicaRequests {
     private static final Logger LOG = Loggers.of(ReplicaRequests.class);
 
+    /** The most read index requests that stay outstanding for one read. */
+    private static final int MAX_REQUESTS_PER_READ = 8;
+
     private final Replica replica;
+
+    /** Null until a reply to a forwarded proposal is overdue. */
+    private @Nullable ReplyGrace replyGrace;
+
+    // False only if there is certainly nothing to offer, expire or account for.
+    private boolean hasProposals;
+    private boolean hasReads;
+
     private boolean watchingWait;
 
     ReplicaRequests(Replica replica) {
@@ -36,6 +54,7 @@ final class ReplicaRequests {
     }
 
     void propose(Proposal proposal) {
+        hasProposals = true;
         replica.proposals.add(proposal);
         replica.failIfHalted();
         replica.turn.schedule();
@@ -69,6 +88,7 @@ final class ReplicaRequests {
                                     + " and has no state; read from another host"));
             return;
         }
+        hasReads = true;
         // A halted replica still serves local reads, unless its state may have diverged.
         if (level instanceof ReadLevel.Local && !replica.core.isDistrusted()) {
             replica.reads.running(read);
@@ -182,5 +202,144 @@ final class ReplicaRequests {
                 Math.max(replica.applyTracker.submittedIndex(), replica.core.appliedIndex()),
                 waiter);
         replica.failIfHalted();
+    }
+
+    // ---- the phases of a drain, in order ----
+
+    /** Makes the next drain attend to proposals. */
+    void proposalsChanged() {
+        hasProposals = true;
+    }
+
+    /** Fails or retries the requests whose deadlines have passed. */
+    void expire(long now) {
+        hasProposals |= replica.core.role() == Role.LEADER; // the gate follows every commit
+        if (hasProposals) {
+            replica.gate.update(now);
+            expireProposals(now);
+        }
+        if (hasReads && replica.reads.deadlineNanos() <= now) {
+            String cause = replica.view.noLeaderCause();
+            replica.reads.expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
+        }
+    }
+
+    private void expireProposals(long now) {
+        Proposals proposals = replica.proposals;
+        long dueNanos = proposals.replyDeadlineNanos();
+        if (dueNanos <= now) {
+            if (replyGrace == null) {
+                replyGrace = new ReplyGrace(electionTimeoutNanos());
+            }
+            replyGrace.update(replica.core.leader(), replica.slowLinks(now), dueNanos, now);
+            if (replyDeadlineNanos() <= now) {
+                proposals.expireReplies(now);
+            }
+        }
+        if (proposals.deadlineNanos() <= now) {
+            proposals.expire(now, replica.view.noLeaderCause());
+        }
+    }
+
+    private long replyDeadlineNanos() {
+        long dueNanos = replica.proposals.replyDeadlineNanos();
+        return replyGrace == null ? dueNanos : replyGrace.extend(replica.core.leader(), dueNanos);
+    }
+
+    /** Returns whether a leader is known, and no backoff delays the next offer. */
+    boolean mayOffer(long now) {
+        return replica.effects.leader() != null && now >= replica.effects.retryNanos();
+    }
+
+    void offerProposals(long now) {
+        if (hasProposals) {
+            replica.proposals.resume(now);
+            replica.gate.offerUrgent();
+            if (now >= replica.proposals.holdUntilNanos()) {
+                replica.gate.offer(now);
+            }
+        }
+    }
+
+    void offerReads(long now) {
+        if (!hasReads) {
+            return;
+        }
+        Reads reads = replica.reads;
+        if (!replica.leads()) {
+            long timeout = electionTimeoutNanos() / 2;
+            reads.retry(now - timeout);
+            reads.forget(now - MAX_REQUESTS_PER_READ * timeout);
+        }
+        if (reads.hasFresh()) {
+            reads.requestIndex(now, replica::step);
+        }
+    }
+
+    /** Queues the reads whose index has been submitted to the state machine. */
+    void runReads(long submittedIndex) {
+        if (hasReads) {
+            replica.reads.run(submittedIndex, replica.applier.queries()::query);
+        }
+    }
+
+    int unfinishedProposals() {
+        return hasProposals ? replica.proposals.unfinished() : 0;
+    }
+
+    /** Ends a drain, and returns when the pending requests need the next one. */
+    long endDrain(long now) {
+        long deadline = Long.MAX_VALUE;
+        if (hasProposals) {
+            replica.handle.admission().viewUpdated(replica.proposals.refusedBytes(), now);
+            deadline = proposalDeadlineNanos(now);
+            if (!replica.leads()
+                    && deadline == Long.MAX_VALUE
+                    && !replica.gate.isHolding()
+                    && replica.proposals.unfinished() == 0
+                    && replica.handle.pendingBytes().get() == 0) {
+                replica.gate.update(now); // leadership may have ended during this drain
+                hasProposals = false;
+            }
+        }
+        hasReads = hasReads && !replica.reads.isEmpty();
+        return hasReads ? Math.min(deadline, readDeadlineNanos(now)) : deadline;
+    }
+
+    private long proposalDeadlineNanos(long now) {
+        Proposals proposals = replica.proposals;
+        ProposalGate gate = replica.gate;
+        long deadline =
+                Math.min(proposals.deadlineNanos(), Math.max(replyDeadlineNanos(), now + 1));
+        if (gate.isHolding()) {
+            deadline = Math.min(deadline, Math.max(gate.deadlineNanos(), now + 1));
+        } else if (proposals.isWaiting() && !gate.awaitsResults()) {
+            deadline =
+                    Math.min(deadline, offerNanos(Math.max(proposals.holdUntilNanos(), now + 1)));
+        }
+        if (proposals.hasUrgent()) {
+            deadline = Math.min(deadline, offerNanos(now + 1));
+        }
+        return Math.min(deadline, offerNanos(proposals.resumeNanos()));
+    }
+
+    private long readDeadlineNanos(long now) {
+        Reads reads = replica.reads;
+        long deadline = reads.deadlineNanos();
+        if (reads.awaitsIndex()) {
+            deadline = Math.min(deadline, now + electionTimeoutNanos() / 2);
+        }
+        return reads.hasFresh() ? Math.min(deadline, offerNanos(now + 1)) : deadline;
+    }
+
+    /** Returns the first time from the given one at which {@link #mayOffer} holds. */
+    private long offerNanos(long earliestNanos) {
+        return replica.effects.leader() == null
+                ? Long.MAX_VALUE
+                : Math.max(earliestNanos, replica.effects.retryNanos());
+    }
+
+    private long electionTimeoutNanos() {
+        return replica.options.electionTimeout().toNanos();
     }
 }
