@@ -190,6 +190,7 @@ final class InboundConnection extends PeerConnection {
         raiseLimit(host.options.maxFrameBytes());
         reuseArray();
         chargeTo(host.memory);
+        fragments.reuseArray();
         fragments.chargeTo(host.memory);
         int version = Math.min(hello.maxVersion(), HandshakeValidator.MAX_VERSION);
         write(
