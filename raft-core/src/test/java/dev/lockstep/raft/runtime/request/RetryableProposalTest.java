@@ -116,7 +116,7 @@ class RetryableProposalTest {
         assertThat(proposals.isWaiting()).isTrue();
         // The entry may commit all the same; nobody waits for it there any more.
         Entry entry = new Entry(5, 10, EntryKind.SESSION_COMMAND, 0, Payload.EMPTY);
-        assertThat(proposals.takeFor(List.of(entry))).containsExactly((Proposal) null);
+        assertThat(proposals.takeFor(List.of(entry))).isEmpty();
     }
 
     /** Its answer is in the snapshot, with the session; only its place in the log is gone. */
