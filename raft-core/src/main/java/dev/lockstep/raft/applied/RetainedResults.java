@@ -10,7 +10,7 @@ final class RetainedResults {
     /** The sequence number and the length. */
     private static final int SERIALIZED_OVERHEAD_BYTES = 8 + 4;
 
-    /** A tree node, a boxed key, a payload and an array header. */
+    /** Slots, a payload and an array header. All versions must agree on this value. */
     private static final int HEAP_OVERHEAD_BYTES = 112;
 
     /** Discarding a result up to this size would save little. */

@@ -2,8 +2,6 @@ package dev.lockstep.raft.applied;
 
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.SessionId;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +13,7 @@ final class Session {
     /** The serialized size without the responses. */
     static final int HEADER_BYTES = 8 + 8 + 4 + 8 + 8 + 4;
 
-    /** This object, its ID, its empty map and its entries in the table's two maps. */
+    /** The heap that a session without responses counts for. All versions must agree on it. */
     static final int HEAP_BYTES = 256;
 
     final SessionId id;
@@ -27,7 +25,11 @@ final class Session {
     long watermark;
 
     /** Encoded responses by sequence number, none below the watermark. */
-    final TreeMap<Long, Payload> responses = new TreeMap<>();
+    final Responses responses = new Responses();
+
+    // The links of OpenSessions.
+    @Nullable Session older;
+    @Nullable Session newer;
 
     Session(SessionId id, int maxAnswers, long usedMillis, long watermark) {
         this.id = id;
@@ -46,11 +48,11 @@ final class Session {
             return;
         }
         watermark = lowestUnanswered;
-        Map<Long, Payload> settled = responses.headMap(watermark);
-        for (Payload response : settled.values()) {
-            results.remove(response);
+        int settled = 0;
+        while (settled < responses.size() && responses.sequenceAt(settled) < watermark) {
+            settled++;
         }
-        settled.clear();
+        responses.removeFirst(settled, results);
     }
 
     @Nullable Payload responseTo(long sequence) {
@@ -65,10 +67,10 @@ final class Session {
         long hash = Mix.of(Mix.of(from, id.index()), id.nonce());
         hash = Mix.of(Mix.of(hash, maxAnswers), usedMillis);
         hash = Mix.of(Mix.of(hash, watermark), responses.size());
-        for (Map.Entry<Long, Payload> response : responses.entrySet()) {
+        for (int i = 0; i < responses.size(); i++) {
             checksum.reset();
-            response.getValue().addTo(checksum);
-            hash = Mix.of(Mix.of(hash, response.getKey()), checksum.getValue());
+            responses.responseAt(i).addTo(checksum);
+            hash = Mix.of(Mix.of(hash, responses.sequenceAt(i)), checksum.getValue());
         }
         return hash;
     }

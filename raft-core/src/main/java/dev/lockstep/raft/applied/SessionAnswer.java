@@ -48,10 +48,24 @@ public record SessionAnswer(Outcome outcome, Payload answer) {
         Outcome.MALFORMED
     };
 
+    /** Up to this size, a loop copies an answer for less than a buffer costs. */
+    private static final int SHORT_BYTES = 32;
+
     public Payload encode() {
-        ByteBuffer bytes = ByteBuffer.allocate(1 + answer.size()).put(outcome.code);
-        answer.writeTo(bytes);
-        return Payload.wrap(bytes.array());
+        return encode(outcome, answer);
+    }
+
+    static Payload encode(Outcome outcome, Payload answer) {
+        byte[] bytes = new byte[1 + answer.size()];
+        bytes[0] = outcome.code;
+        if (answer.size() <= SHORT_BYTES) {
+            for (int i = 0; i < answer.size(); i++) {
+                bytes[1 + i] = answer.byteAt(i);
+            }
+        } else {
+            answer.writeTo(ByteBuffer.wrap(bytes, 1, answer.size()));
+        }
+        return Payload.wrap(bytes);
     }
 
     /**

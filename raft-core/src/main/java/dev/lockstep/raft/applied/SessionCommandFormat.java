@@ -15,17 +15,25 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class SessionCommandFormat {
-    private static final int HEADER_BYTES = 32;
+    static final int HEADER_BYTES = 32;
 
     private SessionCommandFormat() {}
 
     public static Payload encode(SessionCommand command) {
-        ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + command.command().size());
-        bytes.putLong(command.session().index());
-        bytes.putLong(command.session().nonce());
-        bytes.putLong(command.sequence());
-        bytes.putLong(command.lowestUnanswered());
-        command.command().writeTo(bytes);
+        return encode(
+                command.session(),
+                command.sequence(),
+                command.lowestUnanswered(),
+                command.command());
+    }
+
+    /** Encodes the components of a {@link SessionCommand}. */
+    public static Payload encode(
+            SessionId session, long sequence, long lowestUnanswered, Payload command) {
+        ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + command.size());
+        bytes.putLong(session.index()).putLong(session.nonce());
+        bytes.putLong(sequence).putLong(lowestUnanswered);
+        command.writeTo(bytes);
         return Payload.wrap(bytes.array());
     }
 
@@ -34,15 +42,44 @@ public final class SessionCommandFormat {
         if (payload.size() < HEADER_BYTES) {
             return null;
         }
-        ByteBuffer bytes = payload.asByteBuffer();
-        long index = bytes.getLong();
-        long nonce = bytes.getLong();
-        long sequence = bytes.getLong();
-        long lowest = bytes.getLong();
-        if (index < 1 || lowest < 1 || sequence < lowest) {
-            return null;
+        long index = sessionIndex(payload);
+        long sequence = sequence(payload);
+        long lowest = lowestUnanswered(payload);
+        return isValid(index, sequence, lowest)
+                ? new SessionCommand(
+                        new SessionId(index, nonce(payload)), sequence, lowest, command(payload))
+                : null;
+    }
+
+    static boolean isValid(long sessionIndex, long sequence, long lowestUnanswered) {
+        return sessionIndex >= 1 && lowestUnanswered >= 1 && sequence >= lowestUnanswered;
+    }
+
+    static long sessionIndex(Payload payload) {
+        return longAt(payload, 0);
+    }
+
+    static long nonce(Payload payload) {
+        return longAt(payload, 8);
+    }
+
+    static long sequence(Payload payload) {
+        return longAt(payload, 16);
+    }
+
+    static long lowestUnanswered(Payload payload) {
+        return longAt(payload, 24);
+    }
+
+    static Payload command(Payload payload) {
+        return payload.from(HEADER_BYTES);
+    }
+
+    private static long longAt(Payload payload, int offset) {
+        long value = 0;
+        for (int i = 0; i < Long.BYTES; i++) {
+            value = (value << 8) | (payload.byteAt(offset + i) & 0xff);
         }
-        return new SessionCommand(
-                new SessionId(index, nonce), sequence, lowest, payload.from(HEADER_BYTES));
+        return value;
     }
 }

@@ -3,14 +3,9 @@ package dev.lockstep.raft.applied;
 import dev.lockstep.raft.applied.SessionAnswer.Outcome;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionId;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -40,14 +35,8 @@ final class SessionTable {
     /** The limit on {@link #heapBytes}, or 0 for none. */
     private long quotaBytes;
 
-    /** Sessions by index, least recently used first. */
-    private final LinkedHashMap<Long, Session> sessions = new LinkedHashMap<>();
-
-    /** The latest session for each nonce, to deduplicate open requests. */
-    private final TreeMap<Long, Session> byNonce = new TreeMap<>();
-
+    private final OpenSessions sessions = new OpenSessions();
     private final SessionTime time = new SessionTime();
-    private final CRC32C checksum = new CRC32C();
 
     SessionTable() {
         this(ResultMemory.UNLIMITED);
@@ -77,10 +66,10 @@ final class SessionTable {
 
     /** Returns whether an entry is needed to expire a session or to keep session time advancing. */
     boolean needsEntry(long entryMillis, long idleMillis) {
-        Iterator<Session> oldestFirst = sessions.values().iterator();
-        return oldestFirst.hasNext()
+        Session oldest = sessions.oldest();
+        return oldest != null
                 && (time.needsEntry(entryMillis)
-                        || time.after(entryMillis) - oldestFirst.next().usedMillis >= idleMillis);
+                        || time.after(entryMillis) - oldest.usedMillis >= idleMillis);
     }
 
     /**
@@ -90,31 +79,38 @@ final class SessionTable {
      * @return the encoded response
      */
     Payload apply(Entry entry, UnaryOperator<Payload> machine) {
-        SessionCommand command = SessionCommandFormat.decode(entry.payload());
-        if (command == null) {
+        // Reads the header in place: every replica does this for every command.
+        Payload payload = entry.payload();
+        if (payload.size() < SessionCommandFormat.HEADER_BYTES) {
             return emptyResponse(Outcome.MALFORMED);
         }
-        Session session = find(command.session());
+        long index = SessionCommandFormat.sessionIndex(payload);
+        long sequence = SessionCommandFormat.sequence(payload);
+        long lowestUnanswered = SessionCommandFormat.lowestUnanswered(payload);
+        if (!SessionCommandFormat.isValid(index, sequence, lowestUnanswered)) {
+            return emptyResponse(Outcome.MALFORMED);
+        }
+        Session session = sessions.find(index, SessionCommandFormat.nonce(payload));
         if (session == null) {
             return emptyResponse(Outcome.EXPIRED);
         }
-        use(session, command.lowestUnanswered());
-        if (command.sequence() < session.watermark) {
+        use(session, lowestUnanswered);
+        if (sequence < session.watermark) {
             return emptyResponse(Outcome.FORGOTTEN);
         }
-        Payload earlier = session.responseTo(command.sequence());
+        Payload earlier = session.responseTo(sequence);
         if (earlier != null) {
             return earlier;
         }
         if (session.isFull() || !hasSpaceForResultOf(session)) {
             return emptyResponse(Outcome.FULL);
         }
-        Payload response =
-                new SessionAnswer(Outcome.DONE, machine.apply(command.command())).encode();
+        Payload answer = machine.apply(SessionCommandFormat.command(payload));
+        Payload response = SessionAnswer.encode(Outcome.DONE, answer);
         // An oversized response is returned once, and retries get FORGOTTEN.
         boolean isKept = response.size() <= maxBytes / 2;
         Payload kept = isKept ? response : emptyResponse(Outcome.FORGOTTEN);
-        session.responses.put(command.sequence(), results.add(kept));
+        session.responses.put(sequence, results.add(kept));
         return response;
     }
 
@@ -146,7 +142,7 @@ final class SessionTable {
 
     /** Sets the quota. An empty table has none, so that older versions can read its snapshot. */
     void quotaBytes(long bytes) {
-        quotaBytes = sessions.isEmpty() ? 0 : bytes;
+        quotaBytes = sessions.size() == 0 ? 0 : bytes;
     }
 
     /** Applies a {@link SessionChange} and returns the encoded response. */
@@ -187,14 +183,14 @@ final class SessionTable {
 
     private Payload open(Entry entry, SessionChange.Open open) {
         time.timeout(open.idleMillis());
-        Session session = byNonce.get(open.nonce());
+        Session session = sessions.latestWith(open.nonce());
         if (session == null || !session.isUnused()) {
             if (sessions.size() >= open.maxSessions() || !isBelowLimits(sessionHeapBytes())) {
                 return emptyResponse(Outcome.TOO_MANY_SESSIONS);
             }
             SessionId id = new SessionId(entry.index(), open.nonce());
             session = new Session(id, open.maxAnswers(), time.nowMillis(), 1);
-            add(session);
+            sessions.add(session);
         }
         use(session, 1);
         return new SessionAnswer(Outcome.DONE, Payload.of(session.id.index())).encode();
@@ -204,39 +200,26 @@ final class SessionTable {
      * Session time is monotonic, so the scan can stop at the first session that has not expired.
      */
     private void expire(long nowMillis, long idleMillis) {
-        while (!sessions.isEmpty()) {
-            Session oldest = sessions.values().iterator().next();
-            if (nowMillis - oldest.usedMillis < idleMillis) {
-                return;
-            }
+        Session oldest = sessions.oldest();
+        while (oldest != null && nowMillis - oldest.usedMillis >= idleMillis) {
             remove(oldest);
+            oldest = sessions.oldest();
         }
     }
 
     private @Nullable Session find(SessionId id) {
-        Session found = sessions.get(id.index());
-        return found != null && found.id.equals(id) ? found : null;
+        return sessions.find(id.index(), id.nonce());
     }
 
     private void use(Session session, long lowestUnanswered) {
         session.raiseWatermark(lowestUnanswered, results);
         session.usedMillis = time.nowMillis();
-        sessions.remove(session.id.index());
-        sessions.put(session.id.index(), session);
-    }
-
-    private void add(Session session) {
-        sessions.put(session.id.index(), session);
-        Session other = byNonce.get(session.id.nonce());
-        if (other == null || other.id.index() < session.id.index()) {
-            byNonce.put(session.id.nonce(), session);
-        }
+        sessions.used(session);
     }
 
     private void remove(Session session) {
-        session.responses.values().forEach(results::remove);
-        sessions.remove(session.id.index());
-        byNonce.remove(session.id.nonce(), session);
+        session.responses.removeFirst(session.responses.size(), results);
+        sessions.remove(session);
         quotaBytes(quotaBytes);
     }
 
@@ -247,8 +230,9 @@ final class SessionTable {
     // ---- hashing and serialization ----
 
     long hash() {
+        CRC32C checksum = new CRC32C();
         long hash = time.hash(sessions.size());
-        for (Session session : sessions.values()) {
+        for (Session session = sessions.oldest(); session != null; session = session.newer) {
             hash = session.hash(hash, checksum);
         }
         return quotaBytes == 0 ? hash : Mix.of(hash, quotaBytes);
@@ -269,22 +253,23 @@ final class SessionTable {
     void writeTo(ByteBuffer bytes) {
         time.writeTo(bytes);
         bytes.putInt(sessions.size());
-        for (Session session : sessions.values()) {
+        for (Session session = sessions.oldest(); session != null; session = session.newer) {
             bytes.putLong(session.id.index()).putLong(session.id.nonce());
             bytes.putInt(session.maxAnswers).putLong(session.usedMillis);
             bytes.putLong(session.watermark).putInt(session.responses.size());
-            for (Map.Entry<Long, Payload> response : session.responses.entrySet()) {
-                bytes.putLong(response.getKey()).putInt(response.getValue().size());
-                response.getValue().writeTo(bytes);
+            for (int i = 0; i < session.responses.size(); i++) {
+                Payload response = session.responses.responseAt(i);
+                bytes.putLong(session.responses.sequenceAt(i)).putInt(response.size());
+                response.writeTo(bytes);
             }
         }
     }
 
     /** Replaces the table's contents with the output of {@link #writeTo}. */
     void readFrom(ByteBuffer bytes) {
-        sessions.values().forEach(session -> session.responses.values().forEach(results::remove));
-        sessions.clear();
-        byNonce.clear();
+        for (Session old = sessions.oldest(); old != null; old = sessions.oldest()) {
+            remove(old);
+        }
         quotaBytes = 0;
         time.readFrom(bytes);
         for (int left = bytes.getInt(); left > 0; left--) {
@@ -300,7 +285,7 @@ final class SessionTable {
                 bytes.get(response);
                 session.responses.put(sequence, results.add(Payload.wrap(response)));
             }
-            add(session);
+            sessions.add(session);
         }
     }
 }

@@ -62,7 +62,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return failStop.call(() -> handle.propose(command));
+        return failStop.callWith(GroupHandle::propose, handle, command);
     }
 
     @Override
@@ -77,7 +77,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Payload> proposeOnce(SessionCommand command) {
-        return failStop.call(() -> handle.proposeOnce(command));
+        return failStop.callWith(GroupHandle::proposeOnce, handle, command);
     }
 
     @Override
@@ -87,7 +87,7 @@ final class OpenGroup implements RaftGroup {
 
     @Override
     public CompletableFuture<Stamped> proposeStamped(Payload command) {
-        return failStop.call(() -> handle.proposeStamped(command));
+        return failStop.callWith(GroupHandle::proposeStamped, handle, command);
     }
 
     @Override

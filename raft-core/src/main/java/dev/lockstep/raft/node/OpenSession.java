@@ -14,7 +14,7 @@ record OpenSession(SessionHandle handle) implements RaftSession {
 
     @Override
     public CompletableFuture<Payload> propose(Payload command) {
-        return handle.failStop().call(() -> handle.propose(command));
+        return handle.failStop().callWith(SessionHandle::propose, handle, command);
     }
 
     @Override

@@ -279,6 +279,17 @@ class SessionTest {
     }
 
     @Test
+    void refusedCommandsLeaveNoOpenCalls() throws Exception {
+        startAll(OPTIONS);
+        OpenSession session = (OpenSession) get(cluster.on("n1").openSession());
+        session.close();
+        for (int i = 0; i < 100; i++) {
+            assertThat(reason(session.propose(Payload.of(5)))).isEqualTo(NotDone.Reason.CLOSED);
+        }
+        assertThat(session.handle().failStop().calls().sweep()).isLessThan(100);
+    }
+
+    @Test
     void aSessionThatWaitsForAnOldAnswerRefusesAtItsBound() throws Exception {
         startAll(
                 OPTIONS.with().maxSessionAnswers(2).proposalTimeout(Duration.ofSeconds(3)).build());

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.loop;
 
 import dev.lockstep.raft.spi.EventLoop;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,11 @@ import org.jspecify.annotations.Nullable;
  * available. Thread-safe.
  */
 public final class FailStop {
+    /** Linked in advance, because a call may arrive with too little stack for that. */
+    @SuppressWarnings("UnnecessaryLambda")
+    private static final BiFunction<Supplier<?>, FailStop, Object> GET =
+            (call, unused) -> call.get();
+
     private final OpenCalls calls = new OpenCalls();
     private volatile @Nullable Throwable cause;
     private volatile Runnable onFailure = () -> {};
@@ -72,6 +78,13 @@ public final class FailStop {
      * does not affect the host.
      */
     public <T> T call(Supplier<T> call) {
+        @SuppressWarnings("unchecked") // GET returns the supplier's value
+        T value = (T) callWith(GET, call, this);
+        return value;
+    }
+
+    /** Like {@link #call}, but passes the arguments, so that the caller need not capture them. */
+    public <A, B, T> T callWith(BiFunction<A, B, T> call, A first, B second) {
         try {
             StackReserve.check();
         } catch (StackOverflowError e) {
@@ -80,7 +93,7 @@ public final class FailStop {
             }
         }
         try {
-            return call.get();
+            return call.apply(first, second);
         } catch (VirtualMachineError | LinkageError e) {
             // Not through fail(): the stack may be too full for a method call.
             if (cause == null) {
@@ -96,7 +109,7 @@ public final class FailStop {
         int calls = 0;
         for (StackTraceElement frame : error.getStackTrace()) {
             if (frame.getClassName().equals(FailStop.class.getName())
-                    && frame.getMethodName().equals("call")) {
+                    && frame.getMethodName().equals("callWith")) {
                 calls++;
             }
         }

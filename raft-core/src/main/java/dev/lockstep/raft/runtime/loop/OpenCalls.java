@@ -91,13 +91,18 @@ public final class OpenCalls {
         }
     }
 
-    /** Releases the results of finished calls, which an idle caller's stripe would retain. */
-    void sweep() {
+    /**
+     * Releases the results of finished calls, which an idle caller's stripe would retain.
+     *
+     * @return the number of unfinished calls
+     */
+    public long sweep() {
         long unfinished = 0;
         for (Stripe stripe : stripes) {
             unfinished += stripe.sweep();
         }
         bytesUntilSweep.set(RETAINED_BYTES + unfinished * RETAINED_BYTES_PER_CALL);
+        return unfinished;
     }
 
     /** Aborts all present and future calls. */

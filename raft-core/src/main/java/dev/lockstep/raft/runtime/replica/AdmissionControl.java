@@ -11,8 +11,7 @@ import dev.lockstep.raft.runtime.request.DrainRate;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +28,13 @@ final class AdmissionControl {
     /** A remote leader is tried again after the clients' retry hint divided by this value. */
     private static final int LEADER_RETRY_DIVISOR = 16;
 
+    private static final AtomicLongFieldUpdater<AdmissionControl> PROPOSED =
+            AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "proposedBytes");
+    private static final AtomicLongFieldUpdater<AdmissionControl> SEEN =
+            AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "seenBytes");
+    private static final AtomicLongFieldUpdater<AdmissionControl> OTHER =
+            AtomicLongFieldUpdater.newUpdater(AdmissionControl.class, "otherBytes");
+
     private final GroupId group;
     private final CoreLoop host;
     private volatile RaftOptions options;
@@ -37,16 +43,19 @@ final class AdmissionControl {
     private final CallbackBacklog callbacks;
     private final DrainRate drainRate;
 
-    /** The total bytes admitted so far. */
-    private final LongAdder acceptedBytes = new LongAdder();
+    /** The total bytes of the proposals admitted so far. */
+    private volatile long proposedBytes;
+
+    /** The total bytes of all other requests admitted so far. */
+    private volatile long otherBytes;
 
     /**
-     * Admitted bytes that the view does not show yet. A burst can exceed the leader's limit within
-     * one batch.
+     * The part of {@link #proposedBytes} that the view shows, or that was withdrawn. The rest
+     * counts too, because a burst can exceed the leader's limit within one batch.
      */
-    private final AtomicLong unseenBytes = new AtomicLong();
+    private volatile long seenBytes;
 
-    /** The part of those bytes that has reached the replica. Confined to the core loop. */
+    /** Bytes that have reached the replica but not the view. Confined to the core loop. */
     private long takenBytes;
 
     private volatile @Nullable CachedRefusal last;
@@ -117,14 +126,18 @@ final class AdmissionControl {
                         ? refusal(Limit.HOST_ENTRIES)
                         : count(weight, essential);
         if (cause == null) {
-            unseenBytes.addAndGet(weight);
+            PROPOSED.addAndGet(this, weight);
         }
         return cause;
     }
 
     /** Admits and counts a read and returns null, or returns the rejection. */
     @Nullable Overloaded admitRead(long weight) {
-        return count(weight, false);
+        Overloaded cause = count(weight, false);
+        if (cause == null) {
+            OTHER.addAndGet(this, weight);
+        }
+        return cause;
     }
 
     private @Nullable Overloaded count(long weight, boolean essential) {
@@ -144,7 +157,6 @@ final class AdmissionControl {
             pendingBytes.add(-weight);
             return refusal(groupIsFull ? Limit.GROUP_PENDING : Limit.HOST_PENDING);
         }
-        acceptedBytes.add(weight);
         return null;
     }
 
@@ -159,12 +171,12 @@ final class AdmissionControl {
     /** Admits and counts a request regardless of the limits. */
     void accept(long weight) {
         pendingBytes.add(weight);
-        acceptedBytes.add(weight);
+        OTHER.addAndGet(this, weight);
     }
 
     /** Releases an admitted proposal that failed because there is no replica. */
     void withdrawn(long weight) {
-        unseenBytes.addAndGet(-weight);
+        SEEN.addAndGet(this, weight);
         pendingBytes.add(-weight);
     }
 
@@ -180,11 +192,11 @@ final class AdmissionControl {
      */
     void viewUpdated(long refusedBytes, long nowNanos) {
         if (takenBytes > 0) {
-            unseenBytes.addAndGet(-takenBytes);
+            SEEN.addAndGet(this, takenBytes);
             takenBytes = 0;
         }
         long waiting = pendingBytes.get();
-        drainRate.update(acceptedBytes.sum() - waiting - refusedBytes, waiting, nowNanos);
+        drainRate.update(proposedBytes + otherBytes - waiting - refusedBytes, waiting, nowNanos);
     }
 
     /**
@@ -233,7 +245,7 @@ final class AdmissionControl {
      */
     boolean isKnownToBeRefused(long weight) {
         if (view.roleView().role() == Role.LEADER) {
-            long uncommitted = view.uncommittedBytes() + unseenBytes.get();
+            long uncommitted = view.uncommittedBytes() + Math.max(0, proposedBytes - seenBytes);
             long unapplied = view.unappliedBytes();
             return uncommitted > 0 && uncommitted + weight > options.maxUncommittedBytes()
                     || unapplied > 0 && unapplied + weight > options.maxUnappliedBytes();

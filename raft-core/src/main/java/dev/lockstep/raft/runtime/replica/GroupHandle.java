@@ -22,12 +22,12 @@ import dev.lockstep.raft.runtime.monitor.ProposalMeter;
 import dev.lockstep.raft.runtime.request.ClientFuture;
 import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DrainRate;
-import dev.lockstep.raft.runtime.request.FutureCompletion;
 import dev.lockstep.raft.runtime.request.KeepAliveMachine;
 import dev.lockstep.raft.runtime.request.PendingBytes;
 import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.request.SessionCompletion;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.spi.Clock;
@@ -37,7 +37,7 @@ import dev.lockstep.raft.spi.StateMachine;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * the core loop. Requests made while the replica is opening wait for it. Thread-safe unless noted.
  */
 public final class GroupHandle implements PendingCall.Group {
+    private static final AtomicLongFieldUpdater<GroupHandle> LAST_ID =
+            AtomicLongFieldUpdater.newUpdater(GroupHandle.class, "lastId");
+
     private final GroupId group;
     private final CoreLoop host;
     private final GroupTurn turn;
@@ -60,7 +63,10 @@ public final class GroupHandle implements PendingCall.Group {
     private final GroupLogger log;
     private final PendingBytes pendingBytes;
     private final AdmissionControl admission;
-    private final AtomicLong lastId;
+
+    @SuppressWarnings("unused") // read through LAST_ID
+    private volatile long lastId;
+
     private final GroupLifecycle lifecycle;
     private final EventFeed events;
 
@@ -100,7 +106,7 @@ public final class GroupHandle implements PendingCall.Group {
                                 options.heartbeatInterval(),
                                 options.heartbeatInterval(),
                                 options.proposalTimeout()));
-        this.lastId = new AtomicLong(firstId);
+        this.lastId = firstId;
         this.events =
                 new EventFeed(
                         this,
@@ -197,7 +203,7 @@ public final class GroupHandle implements PendingCall.Group {
 
     /** Returns a new request ID. IDs start at a random value to avoid reuse after a restart. */
     long nextId() {
-        return lastId.incrementAndGet();
+        return LAST_ID.incrementAndGet(this);
     }
 
     public CompletableFuture<Payload> propose(Payload command) {
@@ -233,16 +239,17 @@ public final class GroupHandle implements PendingCall.Group {
             host.metrics().proposalRefused(group, refusal.reason());
             return CompletableFuture.failedFuture(refusal);
         }
-        ClientFuture<T> future = proposalFuture(mapper);
-        Proposal proposal = new Proposal(nextId(), command, completionOf(future), deadlineNanos());
+        ProposalCall<T> call = proposalCall(mapper);
+        CompletableFuture<T> future = call.future();
+        Proposal proposal = new Proposal(nextId(), command, call, deadlineNanos());
         if (stream != ForwardProposal.URGENT_STREAM) {
             proposal.relayed(stream, position, after);
         } else if (validator.isEssential(EntryKind.COMMAND, command)) {
             proposal.relayed(stream, 0, 0);
-            future.bypassCallbackExecutor();
+            call.bypassCallbackExecutor();
         }
         start(proposal);
-        return future.future();
+        return future;
     }
 
     private void start(Proposal proposal) {
@@ -282,31 +289,46 @@ public final class GroupHandle implements PendingCall.Group {
      */
     public CompletableFuture<Payload> proposeOnce(
             SessionCommand command, long stream, long position, long after) {
-        ClientFuture<Payload> future = proposalFuture((index, answer) -> answer);
-        NotDone refusal = proposeOnce(command, completionOf(future), stream, position, after);
-        if (refusal != null) {
-            future.future().completeExceptionally(refusal);
+        Objects.requireNonNull(command, "command");
+        ProposalCall<Payload> call = proposalCall((index, answer) -> answer);
+        CompletableFuture<Payload> future = call.future();
+        NotDone refusal = refusalOfCommand(command.command());
+        if (refusal == null) {
+            refusal =
+                    proposeOnce(
+                            SessionCommandFormat.encode(command), call, stream, position, after);
         }
-        return future.future();
+        if (refusal != null) {
+            future.completeExceptionally(refusal);
+        }
+        return future;
     }
 
     /**
-     * Starts a session command and returns null, or returns a refusal and leaves the completion.
+     * Returns and counts the refusal of a command that is too large or invalid, or returns null.
+     */
+    @Nullable NotDone refusalOfCommand(Payload command) {
+        NotDone refusal = invalid(command);
+        if (refusal != null) {
+            host.metrics().proposalRefused(group, refusal.reason());
+        }
+        return refusal;
+    }
+
+    /**
+     * Starts a valid, encoded session command and returns null, or returns a refusal and leaves the
+     * completion.
      */
     @Nullable NotDone proposeOnce(
-            SessionCommand command, Completion completion, long stream, long position, long after) {
-        NotDone refusal = invalid(command.command());
+            Payload encoded, Completion completion, long stream, long position, long after) {
+        NotDone refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, encoded);
         if (refusal == null) {
-            Payload payload = SessionCommandFormat.encode(command);
-            refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, payload);
-            if (refusal == null) {
-                start(
-                        inSession(EntryKind.SESSION_COMMAND, payload, completion)
-                                .relayed(stream, position, after));
-                return null;
-            }
+            start(
+                    inSession(EntryKind.SESSION_COMMAND, encoded, completion)
+                            .relayed(stream, position, after));
+        } else {
+            host.metrics().proposalRefused(group, refusal.reason());
         }
-        host.metrics().proposalRefused(group, refusal.reason());
         return refusal;
     }
 
@@ -335,17 +357,14 @@ public final class GroupHandle implements PendingCall.Group {
         if (!lifecycle.isCurrent(leader)) {
             return; // the replica was closed meanwhile
         }
-        Completion nobodyWaits =
-                new FutureCompletion(proposalFuture((index, answer) -> answer), null);
-        Proposal proposal = new Proposal(nextId(), kind, payload, nobodyWaits, deadlineNanos());
+        Completion unobserved = new ProposalCall<>(this, (index, answer) -> answer, null);
+        Proposal proposal = new Proposal(nextId(), kind, payload, unobserved, deadlineNanos());
         admission.accept(proposal.weightBytes());
         leader.requests.propose(proposal);
     }
 
-    <T> ClientFuture<T> proposalFuture(ClientFuture.Mapper<T> mapper) {
-        PendingCall<T> call = new PendingCall<>(this, PendingCall.Route.CORE);
-        call.needsQuorum();
-        return new ClientFuture<>(call, mapper);
+    <T> ProposalCall<T> proposalCall(ClientFuture.Mapper<T> mapper) {
+        return new ProposalCall<>(this, mapper, meter());
     }
 
     private <T> ClientFuture<T> readFuture(ReadLevel level, ClientFuture.Mapper<T> mapper) {
@@ -356,11 +375,7 @@ public final class GroupHandle implements PendingCall.Group {
         return new ClientFuture<>(call, mapper);
     }
 
-    Completion completionOf(ClientFuture<?> future) {
-        return new FutureCompletion(future, meter());
-    }
-
-    private @Nullable ProposalMeter meter() {
+    @Nullable ProposalMeter meter() {
         RaftMetrics metrics = host.metrics();
         return metrics == RaftMetrics.NONE
                 ? null

@@ -3,7 +3,7 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.applied.SessionChange;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.runtime.request.ClientFuture;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
@@ -17,11 +17,11 @@ public final class SessionChanges {
                 .failStop()
                 .call(
                         () -> {
-                            ClientFuture<T> result =
-                                    group.proposalFuture((index, answer) -> mapper.apply(answer));
-                            group.proposeInSession(
-                                    EntryKind.SESSION, change.encode(), group.completionOf(result));
-                            return result.future();
+                            ProposalCall<T> call =
+                                    group.proposalCall((index, answer) -> mapper.apply(answer));
+                            CompletableFuture<T> result = call.future();
+                            group.proposeInSession(EntryKind.SESSION, change.encode(), call);
+                            return result;
                         });
     }
 }

@@ -1,23 +1,21 @@
 package dev.lockstep.raft.runtime.replica;
 
 import dev.lockstep.raft.applied.SessionChange;
+import dev.lockstep.raft.applied.SessionCommandFormat;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.NotDone;
 import dev.lockstep.raft.model.OutcomeUnknown;
 import dev.lockstep.raft.model.Overloaded;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.SessionCommand;
 import dev.lockstep.raft.model.SessionExpired;
 import dev.lockstep.raft.model.SessionId;
 import dev.lockstep.raft.runtime.loop.FailStop;
 import dev.lockstep.raft.runtime.loop.HostFailure;
-import dev.lockstep.raft.runtime.request.ClientFuture;
-import dev.lockstep.raft.runtime.request.Completion;
 import dev.lockstep.raft.runtime.request.DerivedCall;
-import dev.lockstep.raft.runtime.request.PendingCall;
-import dev.lockstep.raft.runtime.request.ResultReceiver;
+import dev.lockstep.raft.runtime.request.ProposalCall;
+import dev.lockstep.raft.runtime.request.SequenceWindow;
 import dev.lockstep.raft.spi.ResultRelease;
-import java.util.TreeSet;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -41,11 +39,11 @@ public final class SessionHandle {
     /**
      * The sequence numbers in flight. This and the following fields are guarded by {@code this}.
      */
-    private final TreeSet<Long> unanswered = new TreeSet<>();
+    private final SequenceWindow unanswered = new SequenceWindow();
 
     private final ResultRelease release = new ResultRelease();
     private boolean releaseScheduled;
-    private long lastSequence;
+
     private boolean used = true;
     private @Nullable NotDone rejection;
     private boolean closing;
@@ -56,7 +54,7 @@ public final class SessionHandle {
     }
 
     static <S> CompletableFuture<S> open(GroupHandle group, Function<SessionHandle, S> mapper) {
-        ClientFuture<Payload> request = group.proposalFuture((at, index) -> index);
+        ProposalCall<Payload> request = group.proposalCall((at, index) -> index);
         CompletableFuture<S> opened = request.future().newIncompleteFuture();
         // Nonces must differ between clients, as request IDs do.
         long nonce = group.nextId();
@@ -81,12 +79,12 @@ public final class SessionHandle {
                         group.options().maxSessions(),
                         group.options().maxSessionAnswers(),
                         group.options().sessionTimeout().toMillis());
-        group.proposeInSession(EntryKind.SESSION, open.encode(), group.completionOf(request));
+        group.proposeInSession(EntryKind.SESSION, open.encode(), request);
         return opened;
     }
 
     private static void whenEnded(
-            ClientFuture<Payload> request, BiConsumer<Payload, @Nullable Throwable> then) {
+            ProposalCall<Payload> request, BiConsumer<Payload, @Nullable Throwable> then) {
         CompletableFuture<Payload> unused = request.future().whenComplete(then);
     }
 
@@ -99,9 +97,9 @@ public final class SessionHandle {
     }
 
     public CompletableFuture<Payload> propose(Payload command) {
-        ClientFuture<Payload> future = group.proposalFuture((index, answer) -> answer);
-        Completion completion = group.completionOf(future);
-        SessionCommand numbered;
+        Objects.requireNonNull(command, "command");
+        long sequence;
+        long lowest;
         synchronized (this) {
             NotDone refusal = refusal();
             if (refusal != null) {
@@ -110,24 +108,27 @@ public final class SessionHandle {
             if (unanswered.isEmpty()) {
                 release.reported();
             }
-            long sequence = ++lastSequence;
-            unanswered.add(sequence);
-            numbered = new SessionCommand(id, sequence, unanswered.first(), command);
+            sequence = unanswered.next();
+            lowest = unanswered.lowest();
         }
         try {
-            NotDone refusal =
-                    group.proposeOnce(
-                            numbered, new Numbered(completion, numbered.sequence()), 0, 0, 0);
+            NumberedCall call = new NumberedCall(sequence);
+            CompletableFuture<Payload> future = call.future();
+            NotDone refusal = group.refusalOfCommand(command);
+            if (refusal == null) {
+                Payload encoded = SessionCommandFormat.encode(id, sequence, lowest, command);
+                refusal = group.proposeOnce(encoded, call, 0, 0, 0);
+            }
             if (refusal != null) {
                 // At once, so that a caller who retries can hold back its later commands.
-                ended(numbered.sequence(), null, false);
-                future.future().completeExceptionally(refusal);
+                ended(sequence, null, false);
+                future.completeExceptionally(refusal);
             }
+            return future;
         } catch (Throwable e) {
-            ended(numbered.sequence(), null, false); // no completion will release it
+            ended(sequence, null, false); // no completion will release it
             throw e;
         }
-        return future.future();
     }
 
     private @Nullable NotDone refusal() {
@@ -139,15 +140,15 @@ public final class SessionHandle {
             return failure.notDone();
         }
         int limit = group.options().maxSessionAnswers();
-        if (!unanswered.isEmpty() && lastSequence + 1 - unanswered.first() >= limit) {
+        if (!unanswered.isEmpty() && unanswered.last() + 1 - unanswered.lowest() >= limit) {
             return new NotDone(
                     NotDone.Reason.SESSION_FULL,
                     "session "
                             + id
                             + " is waiting for the result of command "
-                            + unanswered.first()
+                            + unanswered.lowest()
                             + " and has since proposed up to "
-                            + lastSequence
+                            + unanswered.last()
                             + " (maxSessionAnswers is "
                             + limit
                             + "); nothing was done, try again when that command has completed");
@@ -156,46 +157,30 @@ public final class SessionHandle {
     }
 
     /** Releases a command's sequence number, and then passes on its outcome. */
-    private final class Numbered implements Completion {
-        private final Completion next;
+    private final class NumberedCall extends ProposalCall<Payload> {
         private final long sequence;
 
-        Numbered(Completion next, long sequence) {
-            this.next = next;
+        NumberedCall(long sequence) {
+            super(group, (index, answer) -> answer, group.meter());
             this.sequence = sequence;
-        }
-
-        @Override
-        public boolean isAbandoned() {
-            return next.isAbandoned();
-        }
-
-        @Override
-        public @Nullable ResultReceiver receiver() {
-            return next.receiver();
-        }
-
-        @Override
-        public void routed(PendingCall.Route route) {
-            next.routed(route);
         }
 
         @Override
         public void done(long index, Payload result) {
             ended(sequence, result, false);
-            next.done(index, result);
+            super.done(index, result);
         }
 
         @Override
         public void notDone(NotDone cause) {
             ended(sequence, null, cause.reason() == NotDone.Reason.SESSION_EXPIRED);
-            next.notDone(cause);
+            super.notDone(cause);
         }
 
         @Override
         public void unknown(OutcomeUnknown cause) {
             ended(sequence, null, cause instanceof SessionExpired);
-            next.unknown(cause);
+            super.unknown(cause);
         }
     }
 
@@ -228,7 +213,7 @@ public final class SessionHandle {
         }
     }
 
-    private synchronized boolean hasResultsToRelease() {
+    private boolean hasResultsToRelease() {
         return rejection == null && unanswered.isEmpty() && release.isDueSoon();
     }
 
@@ -301,7 +286,7 @@ public final class SessionHandle {
      */
     private void proposeWithRetry(
             Supplier<SessionChange> change, long timeoutNanos, Consumer<@Nullable Throwable> then) {
-        ClientFuture<Payload> answer = group.proposalFuture((index, done) -> done);
+        ProposalCall<Payload> answer = group.proposalCall((index, done) -> done);
         whenEnded(
                 answer,
                 (done, cause) -> {
@@ -316,12 +301,11 @@ public final class SessionHandle {
                         then.accept(cause);
                     }
                 });
-        group.proposeInSession(
-                EntryKind.SESSION, change.get().encode(), group.completionOf(answer));
+        group.proposeInSession(EntryKind.SESSION, change.get().encode(), answer);
     }
 
     private synchronized long lowestUnanswered() {
-        return unanswered.isEmpty() ? lastSequence + 1 : unanswered.first();
+        return unanswered.lowest();
     }
 
     private static long pauseNanos(Overloaded full) {

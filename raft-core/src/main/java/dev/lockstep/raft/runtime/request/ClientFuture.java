@@ -1,7 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.spi.ResultAccount;
 import java.util.concurrent.CompletableFuture;
 
 /** A client's future, with the function that converts a result and its index into its value. */
@@ -26,11 +25,6 @@ public final class ClientFuture<T> {
         return call;
     }
 
-    /** Completes the future on a thread of the host. Call this before the request starts. */
-    public void bypassCallbackExecutor() {
-        call.bypassCallbackExecutor();
-    }
-
     /** Keeps the callbacks off the apply thread. Call this before the request starts. */
     public void avoidApplyThread() {
         call.avoidApplyThread();
@@ -42,12 +36,7 @@ public final class ClientFuture<T> {
 
     /** Returns whether this call completed the future. */
     boolean complete(long index, Payload answer) {
-        boolean completed = future().complete(mapper.of(index, answer));
-        if (answer.size() > ResultAccount.SMALL_BYTES) {
-            call.forgetResult();
-        }
-        call.failStop().calls().finished(answer.size());
-        return completed;
+        return call.complete(future, mapper.of(index, answer), answer.size());
     }
 
     /** Returns whether this call completed the future. */

@@ -1,7 +1,7 @@
 package dev.lockstep.raft.runtime.request;
 
 import dev.lockstep.raft.runtime.log.GroupAccount;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -16,8 +16,11 @@ public final class PendingBytes {
 
     private static final int WEIGHT_BITS = 40;
 
+    private static final AtomicLongFieldUpdater<PendingBytes> OWN =
+            AtomicLongFieldUpdater.newUpdater(PendingBytes.class, "own");
+
     /** The number of requests above {@link #WEIGHT_BITS}, and their weight below: one update. */
-    private final AtomicLong own = new AtomicLong();
+    private volatile long own;
 
     private final LongAdder host;
     private final IntSupplier groups;
@@ -50,7 +53,7 @@ public final class PendingBytes {
     public long getAndAdd(long bytes) {
         host.add(bytes);
         long change = ((long) Long.signum(bytes) << WEIGHT_BITS) + bytes;
-        long before = own.getAndAdd(change);
+        long before = OWN.getAndAdd(this, change);
         if (account != null
                 && GroupAccount.wholeUnits(heapBytes(before))
                         != GroupAccount.wholeUnits(heapBytes(before + change))) {
@@ -61,12 +64,12 @@ public final class PendingBytes {
 
     /** Reads the count again under the lock, so that the last charge is the current one. */
     private synchronized void charge(GroupAccount to) {
-        to.set(heapBytes(own.get()));
+        to.set(heapBytes(own));
     }
 
     /** Returns the weight of the pending requests. */
     public long get() {
-        return weight(own.get());
+        return weight(own);
     }
 
     /** Returns whether the budget has space for another request. */
@@ -74,7 +77,7 @@ public final class PendingBytes {
         if (account == null) {
             return true;
         }
-        long held = heapBytes(own.get());
+        long held = heapBytes(own);
         return essential
                 ? account.allowsEssential(held, bytes + EXTRA_HEAP_BYTES)
                 : account.allows(held, bytes + EXTRA_HEAP_BYTES);

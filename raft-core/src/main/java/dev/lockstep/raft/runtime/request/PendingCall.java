@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * this replica appends it, and on the completion loop if it is forwarded or fails. The runtime
  * therefore reports each {@link Route} as the call takes it. Thread-safe.
  */
-public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, ResultReceiver {
+public class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call, ResultReceiver {
     private static final Logger LOG = Loggers.of(PendingCall.class);
 
     // Release writes avoid a fence per step of every call. Readers poll, so they need no more.
@@ -182,6 +182,16 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
         return future;
     }
 
+    /** Completes this call's future with a result, and returns whether it was incomplete. */
+    boolean complete(CompletableFuture<T> target, T value, int resultBytes) {
+        boolean completed = target.complete(value);
+        if (resultBytes > ResultAccount.SMALL_BYTES) {
+            forgetResult();
+        }
+        failStop().calls().finished(resultBytes);
+        return completed;
+    }
+
     /**
      * Drops the references to a delivered result. Every derived future refers to this call, and
      * would otherwise keep the result reachable.
@@ -199,7 +209,7 @@ public final class PendingCall<T> implements GuardedFuture.Call, OpenCalls.Call,
     }
 
     /** Returns whether the client no longer waits, as after a cancellation or its own timeout. */
-    boolean isAbandoned() {
+    public boolean isAbandoned() {
         Future<?> outer = wrapper;
         return future.isDone() || (outer != null && outer.isDone());
     }

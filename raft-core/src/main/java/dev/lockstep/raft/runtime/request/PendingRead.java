@@ -27,7 +27,8 @@ public final class PendingRead {
 
     /**
      * These two are replaced after a large result, which a read that is still queued must not keep
-     * reachable. Any thread may see either value.
+     * reachable, and after a barrier, which stays queued in an idle group. Any thread may see
+     * either value.
      */
     private @Nullable ClientFuture<?> pending;
 
@@ -123,7 +124,7 @@ public final class PendingRead {
         ClientFuture<?> answer = pending;
         if (answer != null && end()) {
             answer.call().deliverFromLoop(() -> answer.complete(index, result), result.size());
-            if (result.size() > ResultAccount.SMALL_BYTES) {
+            if (query == null || result.size() > ResultAccount.SMALL_BYTES) {
                 ResultAccount account = receiver.account();
                 receiver = () -> account;
                 pending = null;

@@ -17,10 +17,8 @@ import dev.lockstep.raft.runtime.ManualLoop;
 import dev.lockstep.raft.runtime.loop.Callbacks;
 import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.replica.RecordingTransport;
-import dev.lockstep.raft.runtime.request.ClientFuture;
-import dev.lockstep.raft.runtime.request.FutureCompletion;
-import dev.lockstep.raft.runtime.request.PendingCall;
 import dev.lockstep.raft.runtime.request.Proposal;
+import dev.lockstep.raft.runtime.request.ProposalCall;
 import dev.lockstep.raft.runtime.subscription.DetachedGroup;
 import dev.lockstep.raft.runtime.subscription.EventFeed;
 import dev.lockstep.raft.runtime.subscription.EventMemory;
@@ -163,11 +161,9 @@ class DurableApplierTest {
         Proposal[] waiting = new Proposal[LAST_COMMAND + 1];
         List<CompletableFuture<Long>> calls = new ArrayList<>();
         for (int i = 1; i < LAST_COMMAND; i++) {
-            ClientFuture<Long> call =
-                    new ClientFuture<>(
-                            new PendingCall<>(callbacks, null), (index, result) -> index);
+            ProposalCall<Long> call = new ProposalCall<>(callbacks, (index, result) -> index);
             calls.add(call.future().exceptionally(unknown -> 0L));
-            waiting[i] = new Proposal(i, Payload.EMPTY, new FutureCompletion(call, null), 0);
+            waiting[i] = new Proposal(i, Payload.EMPTY, call, 0);
         }
         Store store = new Store();
         store.maxCommits = 1;

@@ -13,19 +13,19 @@ class ClientFutureTest {
 
     private final Callbacks callbacks = new Callbacks(Runnable::run, null);
 
-    private ClientFuture<Payload> newCall() {
-        return new ClientFuture<>(new PendingCall<>(callbacks, null), (index, result) -> result);
+    private ProposalCall<Payload> newCall() {
+        return new ProposalCall<>(callbacks, (index, result) -> result);
     }
 
-    private static WeakReference<Payload> complete(ClientFuture<Payload> call) {
+    private static WeakReference<Payload> complete(ProposalCall<Payload> call) {
         Payload result = Payload.wrap(new byte[RESULT_BYTES]);
-        new FutureCompletion(call, null).done(1, result);
+        call.done(1, result);
         return new WeakReference<>(result);
     }
 
     @Test
     void derivedFutureDoesNotKeepALargeResultReachable() {
-        ClientFuture<Payload> call = newCall();
+        ProposalCall<Payload> call = newCall();
         CompletableFuture<Integer> size = call.future().thenApply(Payload::size);
         WeakReference<Payload> result = complete(call);
         call = null;
@@ -38,8 +38,10 @@ class ClientFutureTest {
 
     @Test
     void callThatFinishesBeforeItsFutureIsTakenStillHasItsResult() {
-        ClientFuture<Payload> call = newCall();
-        WeakReference<Payload> result = complete(call);
-        assertThat(call.future().join()).isSameAs(result.get()).isNotNull();
+        ClientFuture<Payload> read =
+                new ClientFuture<>(new PendingCall<>(callbacks, null), (index, result) -> result);
+        Payload result = Payload.wrap(new byte[RESULT_BYTES]);
+        read.complete(1, result);
+        assertThat(read.future().join()).isSameAs(result);
     }
 }
