@@ -17,7 +17,6 @@ import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -76,10 +75,17 @@ public final class GroupLifecycle {
 
     private volatile @Nullable NotDone rejection;
 
-    private final AtomicBoolean closing = new AtomicBoolean();
-    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-    private final CompletableFuture<Void> handedOver = new CompletableFuture<>();
-    private final CompletableFuture<Void> idle = new CompletableFuture<>();
+    private volatile boolean closing;
+
+    /** Created on first use, so that an open group does without them. Guarded by {@code this}. */
+    private @Nullable Stages stages;
+
+    private static final class Stages {
+        final CompletableFuture<Void> stopped = new CompletableFuture<>();
+        final CompletableFuture<Void> handedOver = new CompletableFuture<>();
+        final CompletableFuture<Void> idle = new CompletableFuture<>();
+    }
+
     private volatile boolean isStopped;
     private boolean abortAnnounced;
 
@@ -120,12 +126,25 @@ public final class GroupLifecycle {
     }
 
     public boolean isClosing() {
-        return closing.get();
+        return closing;
+    }
+
+    private synchronized boolean startClosing() {
+        boolean first = !closing;
+        closing = true;
+        return first;
+    }
+
+    private synchronized Stages stages() {
+        if (stages == null) {
+            stages = new Stages();
+        }
+        return stages;
     }
 
     /** Returns a future that completes on the core loop when the replica has stopped. */
     public CompletableFuture<Void> stopped() {
-        return stopped;
+        return stages().stopped;
     }
 
     /**
@@ -133,14 +152,14 @@ public final class GroupLifecycle {
      * for its peers: it has stopped, or only waits to redirect late proposals.
      */
     public CompletableFuture<Void> handedOver() {
-        return handedOver;
+        return stages().handedOver;
     }
 
     /**
      * Returns a future that completes, on any loop, when apply and snapshot work has also finished.
      */
     public CompletableFuture<Void> idle() {
-        return idle;
+        return stages().idle;
     }
 
     /** Returns whether the replica has stopped, or must no longer be started. */
@@ -182,7 +201,7 @@ public final class GroupLifecycle {
      * @return {@link #stopped()}
      */
     public CompletableFuture<Void> close() {
-        if (closing.compareAndSet(false, true)) {
+        if (startClosing()) {
             if (rejection == null) {
                 rejection = closedHere();
             }
@@ -200,7 +219,7 @@ public final class GroupLifecycle {
                         }
                     });
         }
-        return stopped;
+        return stages().stopped;
     }
 
     /**
@@ -209,7 +228,7 @@ public final class GroupLifecycle {
     public void stop() {
         turn.post(
                 () -> {
-                    if (stopped.isDone()) {
+                    if (stopped().isDone()) {
                         return;
                     }
                     try {
@@ -223,8 +242,8 @@ public final class GroupLifecycle {
                         // Set first: tasks added to the apply queue from now on must see it.
                         isStopped = true;
                         whenClosed.run();
-                        stopped.complete(null);
-                        handedOver.complete(null);
+                        stopped().complete(null);
+                        handedOver().complete(null);
                     }
                 });
     }
@@ -370,10 +389,9 @@ public final class GroupLifecycle {
      */
     private void lingerAndDrain() {
         if (servesForwarders && replica != null && !replica.leads()) {
-            handedOver.complete(null);
-            host.after(
-                    Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS),
-                    this::drain);
+            handedOver().complete(null);
+            long lingerNanos = Math.min(options.electionTimeout().toNanos() / 4, MAX_LINGER_NANOS);
+            host.after(lingerNanos, this::drain);
         } else {
             drain();
         }
