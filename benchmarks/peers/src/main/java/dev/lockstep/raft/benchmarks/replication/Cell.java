@@ -1,11 +1,33 @@
 package dev.lockstep.raft.benchmarks.replication;
 
+import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.report.Scenario;
+import org.jspecify.annotations.Nullable;
 
 /** One load in one suite. */
-record Cell(Suite suite, Load load) {
+record Cell(Suite suite, Load load, int groups) {
+    /** Above this, a log and several threads per group exceed a node's memory. */
+    private static final int MAX_PEER_GROUPS = 256;
+
+    Cell(Suite suite, Load load) {
+        this(suite, load, 1);
+    }
+
+    Topology topology() {
+        return suite.topology(groups);
+    }
+
+    /** Returns the reason why a system cannot run this cell, or null if it can. */
+    @Nullable String obstacle(Product product) {
+        String reason = product.unsupported().get(suite.requires());
+        return reason == null && groups > MAX_PEER_GROUPS && !product.isLockstep()
+                ? "the adapter is tuned for at most " + MAX_PEER_GROUPS + " groups"
+                : reason;
+    }
+
     Scenario scenario() {
-        return new Scenario(suite.toString(), load.label());
+        return new Scenario(
+                suite == Suite.GROUPS ? groups + "-groups" : suite.toString(), load.label());
     }
 }

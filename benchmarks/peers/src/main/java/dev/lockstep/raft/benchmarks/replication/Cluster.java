@@ -20,6 +20,8 @@ import java.util.concurrent.TimeUnit;
 final class Cluster implements AutoCloseable {
     private static final int WAIT_SECONDS = 30;
     private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final Duration GROUPS_PATIENCE = Duration.ofSeconds(90);
+    private static final double SPREAD_SHARE = 0.95;
     private static final int POLL_MILLIS = 50;
     private static final int STABLE_POLLS = 5;
     private static final int QUIET_POLL_MILLIS = 100;
@@ -35,18 +37,21 @@ final class Cluster implements AutoCloseable {
     private final List<DelayProxy> proxies = new ArrayList<>();
     private final ScratchSpace scratch = new ScratchSpace();
     private int lastLeader;
+    private int groups = 1;
 
     /** Starts the nodes and returns the leader. */
     ChildJvm start(Launcher launcher, Product product, Topology topology)
             throws IOException, InterruptedException {
         Path directory = launcher.newDirectory(product.toString());
         int size = topology.nodes();
+        groups = topology.groups();
         String keyStore = topology.tls() ? SharedCertificate.create(directory, size) : null;
         String memory = scratch.sharedMemory(directory).toString();
         int firstPort = FreePorts.range(size * NodeConfig.PORTS_PER_NODE);
         Duration delay = topology.delay();
         for (int i = 0; i < size; i++) {
-            var config = new NodeConfig(i, size, firstPort, !delay.isZero(), keyStore, memory);
+            var config =
+                    new NodeConfig(i, size, groups, firstPort, !delay.isZero(), keyStore, memory);
             if (config.proxied()) {
                 proxies.add(new DelayProxy(config.advertisedPort(i), config.listenPort(), delay));
             }
@@ -58,6 +63,7 @@ final class Cluster implements AutoCloseable {
         for (ChildJvm node : nodes) {
             awaitReady(node);
         }
+        spreadLeaders();
         return awaitLeader();
     }
 
@@ -69,8 +75,9 @@ final class Cluster implements AutoCloseable {
         awaitReady(nodes.get(index));
     }
 
-    private static void awaitReady(ChildJvm node) throws IOException, InterruptedException {
-        node.receiveWithin(String.class, Duration.ofSeconds(WAIT_SECONDS));
+    private void awaitReady(ChildJvm node) throws IOException, InterruptedException {
+        node.receiveWithin(
+                String.class, groups > 1 ? GROUPS_PATIENCE : Duration.ofSeconds(WAIT_SECONDS));
     }
 
     static <T> T ask(ChildJvm node, Worker.Action action, Class<T> type)
@@ -84,6 +91,49 @@ final class Cluster implements AutoCloseable {
             throws IOException, InterruptedException {
         leader.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
         return leader.receiveWithin(Measurement.class, length.plus(PATIENCE));
+    }
+
+    /** Runs a load on the nodes that its route names, all at once. */
+    Measurement run(Load load, Duration length) throws IOException, InterruptedException {
+        List<ChildJvm> sources =
+                switch (load.route()) {
+                    case LEADER, SESSION -> List.of(leader());
+                    case FOLLOWER ->
+                            List.of(nodes.get((nodes.indexOf(leader()) + 1) % nodes.size()));
+                    case SPREAD, GROUP_LEADERS -> nodes;
+                };
+        for (ChildJvm source : sources) {
+            source.send(new Worker.Request(Worker.Action.RUN, load, length.toMillis()));
+        }
+        Measurement total = Measurement.NONE;
+        for (ChildJvm source : sources) {
+            total = total.plus(source.receiveWithin(Measurement.class, length.plus(PATIENCE)));
+        }
+        return total;
+    }
+
+    /** Waits until each of several groups has a leader, and the nodes lead nearly equal shares. */
+    void spreadLeaders() throws IOException, InterruptedException {
+        long deadlineNanos = System.nanoTime() + GROUPS_PATIENCE.toNanos();
+        while (groups > 1) {
+            List<Worker.Leaderships> all =
+                    askAll(Worker.Action.SPREAD_LEADERS, Worker.Leaderships.class);
+            int led = all.stream().mapToInt(Worker.Leaderships::total).sum();
+            int placed = all.stream().mapToInt(Worker.Leaderships::assigned).sum();
+            if (led == groups && placed >= SPREAD_SHARE * groups) {
+                return;
+            }
+            pause(deadlineNanos, "the leaders of " + groups + " groups are not spread: " + all);
+            // Lets the transfers finish before they are requested again.
+            Thread.sleep(10 * POLL_MILLIS);
+        }
+    }
+
+    /** Returns the heap bytes that all nodes have allocated, or 0 if that is not known. */
+    long allocatedBytes() throws IOException, InterruptedException {
+        return askAll(Worker.Action.ALLOCATED_BYTES, Long.class).stream()
+                .mapToLong(Long::longValue)
+                .sum();
     }
 
     /** Returns the deadline for {@link #pause}. */

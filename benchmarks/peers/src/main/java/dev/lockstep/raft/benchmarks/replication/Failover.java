@@ -25,10 +25,7 @@ record Failover(Launcher launcher, Report report, Duration warmUp) {
         int remaining = kills;
         while (remaining > 0) {
             try (Cluster cluster = new Cluster()) {
-                Cluster.run(
-                        cluster.start(launcher, product, CELL.suite().topology()),
-                        CELL.load(),
-                        warmUp);
+                Cluster.run(cluster.start(launcher, product, CELL.topology()), CELL.load(), warmUp);
                 while (true) {
                     cluster.awaitConvergence();
                     ChildJvm leader = cluster.awaitLeader();

@@ -2,6 +2,7 @@ package dev.lockstep.raft.benchmarks.replication;
 
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
 import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -36,6 +37,19 @@ final class Plan {
             description = "IN_FLIGHTxBYTES for tls, five-nodes and delay.")
     List<Load> variantCells = new ArrayList<>();
 
+    @Option(
+            names = "--busy-cells",
+            split = ",",
+            defaultValue = "1000x128",
+            description = "IN_FLIGHTxBYTES for sessions, follower, spread and groups.")
+    List<Load> busyCells = new ArrayList<>();
+
+    @Option(
+            names = "--groups",
+            split = ",",
+            description = "Groups per cluster in the groups suite.")
+    List<Integer> groups = new ArrayList<>(List.of(16, 256, 1_000));
+
     @Option(names = "--reads", split = ",", description = "Reads in flight.")
     List<Integer> reads = new ArrayList<>(List.of(1, 64));
 
@@ -56,10 +70,11 @@ final class Plan {
 
     /** Returns the reason why the options are invalid, if they are. */
     Optional<String> problem() {
-        if (Stream.of(reads, rates, List.of(rounds, kills))
+        if (Stream.of(groups, reads, rates, List.of(rounds, kills))
                 .flatMap(List::stream)
                 .anyMatch(value -> value < 1)) {
-            return Optional.of("--reads, --rates, --rounds and --kills must be at least 1");
+            return Optional.of(
+                    "--groups, --reads, --rates, --rounds and --kills must be at least 1");
         }
         if (!DoubleStream.of(seconds, warmUpSeconds).allMatch(s -> s >= 0.1 && s <= 3_600)) {
             return Optional.of("--seconds and --warm-up must be from 0.1 to 3600");
@@ -79,19 +94,37 @@ final class Plan {
     List<List<Cell>> cellGroups() {
         Map<Topology, List<Cell>> groups =
                 suites.stream()
-                        .flatMap(suite -> loads(suite).map(load -> new Cell(suite, load)))
+                        .flatMap(this::cellsOf)
                         .distinct()
                         .collect(
                                 Collectors.groupingBy(
-                                        cell -> cell.suite().topology(),
-                                        LinkedHashMap::new,
-                                        Collectors.toList()));
+                                        Cell::topology, LinkedHashMap::new, Collectors.toList()));
         return List.copyOf(groups.values());
+    }
+
+    private Stream<Cell> cellsOf(Suite suite) {
+        Stream<Cell> own = loads(suite).map(load -> new Cell(suite, load));
+        return switch (suite) {
+            // These are compared with the same load at the leader, in the same cluster.
+            case SESSIONS, FOLLOWER, SPREAD ->
+                    Stream.concat(
+                            busyCells.stream().map(load -> new Cell(Suite.WRITES, load)), own);
+            case GROUPS ->
+                    own.flatMap(
+                            cell ->
+                                    groups.stream()
+                                            .map(count -> new Cell(suite, cell.load(), count)));
+            default -> own;
+        };
     }
 
     private Stream<Load> loads(Suite suite) {
         return switch (suite) {
             case WRITES -> cells.stream();
+            case SESSIONS -> busyCells.stream().map(load -> load.via(Route.SESSION));
+            case FOLLOWER -> busyCells.stream().map(load -> load.via(Route.FOLLOWER));
+            case SPREAD -> busyCells.stream().map(load -> load.via(Route.SPREAD));
+            case GROUPS -> busyCells.stream().map(load -> load.via(Route.GROUP_LEADERS));
             case READS -> reads.stream().map(Load::reads);
             case OPEN_LOOP -> rates.stream().map(Load::openLoop);
             case TLS, FIVE_NODES, DELAY -> variantCells.stream();

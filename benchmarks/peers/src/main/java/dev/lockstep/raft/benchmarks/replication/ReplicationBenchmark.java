@@ -135,7 +135,8 @@ public final class ReplicationBenchmark implements Callable<Integer> {
         CellRunner runner = new CellRunner(launcher, report, plan);
         boolean floorPending = plan.suites.contains(Suite.FLOOR);
         for (List<Cell> cells : plan.cellGroups()) {
-            int together = MAX_NODES / cells.get(0).suite().topology().nodes();
+            Topology topology = cells.get(0).topology();
+            int together = topology.isBusyAtRest() ? 1 : MAX_NODES / topology.nodes();
             for (int first = 0; first < systems.size(); first += together) {
                 runner.run(
                         systems.stream().skip(first).limit(together).toList(), cells, floorPending);

@@ -8,6 +8,10 @@ import java.util.Locale;
 enum Suite {
     FLOOR,
     WRITES,
+    SESSIONS,
+    FOLLOWER,
+    SPREAD,
+    GROUPS,
     READS,
     OPEN_LOOP,
     TLS,
@@ -15,14 +19,20 @@ enum Suite {
     DELAY,
     FAILOVER;
 
-    Topology topology() {
+    Topology topology(int groups) {
         return new Topology(
-                this == FIVE_NODES ? 5 : 3, this == TLS, Duration.ofMillis(this == DELAY ? 10 : 0));
+                this == FIVE_NODES ? 5 : 3,
+                this == TLS,
+                Duration.ofMillis(this == DELAY ? 10 : 0),
+                groups);
     }
 
     Feature requires() {
         return switch (this) {
             case READS -> Feature.READS;
+            case SESSIONS -> Feature.SESSIONS;
+            case FOLLOWER, SPREAD -> Feature.FORWARDING;
+            case GROUPS -> Feature.GROUPS;
             case TLS -> Feature.TLS;
             case DELAY -> Feature.DELAY;
             default -> Feature.WRITES;

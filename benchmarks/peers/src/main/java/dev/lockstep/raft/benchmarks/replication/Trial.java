@@ -18,38 +18,45 @@ import java.util.function.Supplier;
 record Trial(Cluster cluster, Cell cell, int round, Duration length, Supplier<Duration> othersCpu) {
     /** Measures after an unmeasured ramp. Throws only if the cluster is no longer usable. */
     Sample run() throws IOException, InterruptedException {
-        Cluster.run(cluster.leader(), cell.load(), length.dividedBy(5));
+        cluster.run(cell.load(), length.dividedBy(5));
+        cluster.spreadLeaders();
         ChildJvm leader = cluster.leader();
+        long bytesBefore = cluster.allocatedBytes();
         Duration othersBefore = othersCpu.get();
         CpuTime before = cluster.cpuTime();
-        Measurement result = Cluster.run(leader, cell.load(), length);
+        Measurement result = cluster.run(cell.load(), length);
         CpuTime cpu = cluster.cpuTime().minus(before);
         Duration others = othersCpu.get().minus(othersBefore);
-        if (!cluster.leader().equals(leader)) {
+        long bytes = cluster.allocatedBytes() - bytesBefore;
+        if (cell.groups() == 1 && !cluster.leader().equals(leader)) {
             return Sample.failed(round, "the leader changed during the measurement");
         }
         cluster.awaitConvergence();
         if (result.operations() == 0) {
             throw new IOException("no operation succeeded; see the leader's output.log");
         }
-        if (result.p50Millis() < 2.0 * cell.suite().topology().delay().toMillis()) {
+        if (result.p50Millis() < 2.0 * cell.topology().delay().toMillis()) {
             return Sample.failed(
                     round, "writes took less than a round trip, so they bypassed the delay");
         }
         if (result.overloaded()) {
             return Sample.overloaded(round);
         }
-        Sample sample = Sample.measured(round, values(result, cpu, others));
+        Sample sample = Sample.measured(round, values(result, cpu, others, bytes));
         return result.errors() == 0 ? sample : sample.withCaveat("some operations failed");
     }
 
-    private static Map<Metric, Double> values(Measurement result, CpuTime cpu, Duration others) {
+    private static Map<Metric, Double> values(
+            Measurement result, CpuTime cpu, Duration others, long bytes) {
         Map<Metric, Double> values = new EnumMap<>(Metric.class);
         values.put(Metric.THROUGHPUT, result.operations() / result.seconds());
         values.put(Metric.P50, result.p50Millis());
         values.put(Metric.P99, result.p99Millis());
         values.put(Metric.P999, result.p999Millis());
         values.put(Metric.CPU, cpu.total().toNanos() / 1e3 / result.operations());
+        if (bytes > 0) {
+            values.put(Metric.ALLOCATION, (double) bytes / result.operations());
+        }
         values.put(Metric.ERRORS, (double) result.errors());
         double coreSeconds = result.seconds() * Runtime.getRuntime().availableProcessors();
         values.put(Metric.OTHERS, 100 * Math.max(0, others.toNanos() / 1e9) / coreSeconds);

@@ -37,8 +37,8 @@ final class WarmCluster implements AutoCloseable {
         this.product = product;
         this.warmUp = warmUp;
         this.cells = new ArrayList<>(cells);
-        this.cells.removeIf(cell -> product.unsupported().containsKey(cell.suite().requires()));
-        topology = cells.get(0).suite().topology();
+        this.cells.removeIf(cell -> cell.obstacle(product) != null);
+        topology = cells.get(0).topology();
     }
 
     /** Starts and warms up the cluster. If that fails, the first cell tries again. */
@@ -48,7 +48,7 @@ final class WarmCluster implements AutoCloseable {
         }
         try {
             start(WarmUp.of(cells, warmUp));
-            cluster.rest();
+            rest();
         } catch (IOException e) {
             report.progress(product + " did not start or warm up: " + e.getMessage());
             discard();
@@ -62,7 +62,7 @@ final class WarmCluster implements AutoCloseable {
     /** Measures a cell and reports its sample. A cell that broke a cluster is not repeated. */
     void run(Cell cell, int round, Duration length, Supplier<Duration> othersCpu)
             throws IOException, InterruptedException {
-        String unsupported = product.unsupported().get(cell.suite().requires());
+        String unsupported = cell.obstacle(product);
         Sample sample;
         if (unsupported != null) {
             sample = Sample.notRun(round, unsupported);
@@ -88,11 +88,17 @@ final class WarmCluster implements AutoCloseable {
             cells.remove(trial.cell());
             throw e;
         }
-        cluster.rest();
+        rest();
         if (trial.cell().load().isRead() && !product.confirmsEveryRead()) {
             sample = sample.notComparable("a read does not wait for a new quorum round");
         }
         return caveat.isEmpty() ? sample : sample.withCaveat(caveat);
+    }
+
+    private void rest() throws IOException, InterruptedException {
+        if (!topology.isBusyAtRest()) {
+            cluster.rest();
+        }
     }
 
     private void wake() throws IOException, InterruptedException {
@@ -109,7 +115,8 @@ final class WarmCluster implements AutoCloseable {
             start(brief);
         }
         cluster.wake();
-        if (!cluster.leader().equals(warmLeader) && caveat.isEmpty()) {
+        cluster.spreadLeaders();
+        if (topology.groups() == 1 && !cluster.leader().equals(warmLeader) && caveat.isEmpty()) {
             caveat = "short warm-up of a new leader";
             brief.run(cluster);
         }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.benchmarks.replication;
 
 import dev.lockstep.raft.benchmarks.replication.load.Load;
+import dev.lockstep.raft.benchmarks.replication.load.Route;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -20,13 +21,18 @@ record WarmUp(List<Load> loads, Duration limit) {
     static WarmUp of(Collection<Cell> cells, Duration limit) {
         Stream<Load> closedLoops =
                 cells.stream().map(Cell::load).filter(load -> load.perSecond() == 0);
-        return new WarmUp(Stream.concat(Stream.of(Load.writes(16)), closedLoops).toList(), limit);
+        boolean oneGroup = cells.stream().allMatch(cell -> cell.groups() == 1);
+        Stream<Load> light = oneGroup ? Stream.of(Load.writes(16)) : Stream.empty();
+        return new WarmUp(Stream.concat(light, closedLoops).toList(), limit);
     }
 
     /** Favors light loads, which run the per-batch code most often and add little to the logs. */
     private static Duration slice(Load load) {
         if (load.isLarge()) {
             return SLICE.dividedBy(20);
+        }
+        if (load.route() == Route.GROUP_LEADERS) {
+            return SLICE;
         }
         boolean heavy = (long) load.inFlight() * load.bytes() > HEAVY_BYTES_IN_FLIGHT;
         return heavy || load.isRead() ? SLICE.dividedBy(4) : SLICE;
@@ -35,10 +41,12 @@ record WarmUp(List<Load> loads, Duration limit) {
     void run(Cluster cluster) throws IOException, InterruptedException {
         long startNanos = System.nanoTime();
         long windowNanos = startNanos;
+        // The first call loads classes, which may discard compiled code.
+        cluster.allocatedBytes();
         CpuTime before = cluster.cpuTime();
         for (int i = 0; System.nanoTime() - startNanos < limit.toNanos(); i++) {
             Load load = loads.get(i % loads.size());
-            Cluster.run(cluster.leader(), load, slice(load));
+            cluster.run(load, slice(load));
             if (CpuTime.PER_THREAD && System.nanoTime() - windowNanos > WINDOW.toNanos()) {
                 CpuTime now = cluster.cpuTime();
                 if (now.minus(before).compilingPercent() < IDLE_PERCENT) {

@@ -9,13 +9,19 @@ import dev.lockstep.raft.benchmarks.replication.load.Load;
 import dev.lockstep.raft.benchmarks.replication.load.LoadGenerator;
 import dev.lockstep.raft.benchmarks.replication.load.Measurement;
 import dev.lockstep.raft.benchmarks.replication.load.Payloads;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.management.AttributeNotFoundException;
+import javax.management.JMException;
+import javax.management.ObjectName;
 import org.jspecify.annotations.Nullable;
 
-/** The main class of a node. The leader's process also generates the load. */
+/** The main class of a node. It also generates the load that arrives at this node. */
 public final class Worker {
     /**
      * A request from the driver.
@@ -24,9 +30,15 @@ public final class Worker {
      */
     record Request(Action action, @Nullable Load load, long millis) {}
 
+    /** The groups that a node leads: in total, and of those that are assigned to it. */
+    record Leaderships(int total, int assigned) {}
+
     enum Action {
         RUN,
         IS_LEADER,
+        /** Starts to transfer the groups that this node leads but that are assigned to another. */
+        SPREAD_LEADERS,
+        ALLOCATED_BYTES,
         DIGEST,
         REST,
         WAKE,
@@ -39,11 +51,13 @@ public final class Worker {
     private final AtomicLong firstCommitMillis = new AtomicLong();
     private final FutureTask<Long> probe = new FutureTask<>(this::writeUntilCommitted);
     private final Adapter adapter;
-    private final int loadThreads;
+    private final Product product;
+    private final NodeConfig config;
 
     private Worker(Product product, NodeConfig config) throws Exception {
         adapter = product.start(config);
-        loadThreads = product.loadThreads();
+        this.product = product;
+        this.config = config;
     }
 
     /** Arguments: the system, and the node's settings as JSON. */
@@ -57,6 +71,8 @@ public final class Worker {
         return switch (request.action()) {
             case RUN -> run(Objects.requireNonNull(request.load()), request.millis());
             case IS_LEADER -> adapter.isLeader();
+            case SPREAD_LEADERS -> spreadLeaders();
+            case ALLOCATED_BYTES -> allocatedBytes();
             case DIGEST -> adapter.digest();
             case REST, WAKE -> {
                 adapter.setResting(request.action() == Action.REST);
@@ -71,9 +87,76 @@ public final class Worker {
     }
 
     private Measurement run(Load load, long millis) throws Exception {
-        LoadGenerator.Operation operation =
-                load.isRead() ? adapter::read : () -> adapter.write(Payloads.next(load.bytes()));
-        return new LoadGenerator(load, operation).run(Duration.ofMillis(millis), loadThreads);
+        int bytes = load.bytes();
+        LoadGenerator.Operation write = () -> adapter.write(Payloads.next(bytes));
+        LoadGenerator.Operation forward = () -> adapter.forward(Payloads.next(bytes));
+        return switch (load.route()) {
+            case LEADER -> run(load, load.isRead() ? adapter::read : write, millis);
+            case SESSION -> run(load, () -> adapter.writeInSession(Payloads.next(bytes)), millis);
+            case FOLLOWER -> run(load, forward, millis);
+            case SPREAD -> {
+                int share = (load.inFlight() + config.index()) / config.nodes();
+                yield run(load.withInFlight(share), adapter.isLeader() ? write : forward, millis);
+            }
+            case GROUP_LEADERS -> runInLedGroups(load, millis);
+        };
+    }
+
+    /** Keeps the same number of writes in flight in each group, however fast the group is. */
+    private Measurement runInLedGroups(Load load, long millis) throws Exception {
+        Queue<Integer> free = new ArrayBlockingQueue<>(load.inFlight());
+        for (int slot = 0; slot < load.inFlight(); slot++) {
+            if (adapter.leads(slot % config.groups())) {
+                free.add(slot % config.groups());
+            }
+        }
+        LoadGenerator.Operation write =
+                () -> {
+                    Integer group = free.remove();
+                    return adapter.write(group, Payloads.next(load.bytes()))
+                            .whenComplete((result, error) -> free.add(group));
+                };
+        return run(load.withInFlight(free.size()), write, millis);
+    }
+
+    private Measurement run(Load load, LoadGenerator.Operation operation, long millis)
+            throws Exception {
+        return load.inFlight() == 0
+                ? Measurement.NONE
+                : new LoadGenerator(load, operation)
+                        .run(Duration.ofMillis(millis), product.loadThreads());
+    }
+
+    private Leaderships spreadLeaders() throws Exception {
+        int total = 0;
+        int assigned = 0;
+        for (int group = 0; group < config.groups(); group++) {
+            if (adapter.leads(group)) {
+                total++;
+                int node = group % config.nodes();
+                if (node == config.index()) {
+                    assigned++;
+                } else {
+                    adapter.transferLeadership(group, node);
+                }
+            }
+        }
+        return new Leaderships(total, assigned);
+    }
+
+    /** Includes threads that have exited. Returns 0 for etcd, and on a JDK without this counter. */
+    private long allocatedBytes() throws JMException {
+        if (product == Product.ETCD) {
+            return 0;
+        }
+        try {
+            var threads = new ObjectName(ManagementFactory.THREAD_MXBEAN_NAME);
+            return (Long)
+                    ManagementFactory.getPlatformMBeanServer()
+                            .getAttribute(threads, "TotalThreadAllocatedBytes");
+        } catch (AttributeNotFoundException e) {
+            return 0;
+        }
     }
 
     private long writeUntilCommitted() throws Exception {

@@ -1,6 +1,8 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.stream.Stream;
 
 /** The replicated state: a count of commands and a hash of their bytes and order. Thread-safe. */
 final class Counter {
@@ -8,6 +10,22 @@ final class Counter {
 
     private long count;
     private long hash;
+
+    static List<Counter> perGroup(NodeConfig config) {
+        return Stream.generate(Counter::new).limit(config.groups()).toList();
+    }
+
+    /** Combines the states of all groups, in their order. */
+    static String digest(List<Counter> counters) {
+        long count = 0;
+        long hash = 0;
+        for (Counter counter : counters) {
+            State state = counter.state();
+            count += state.count();
+            hash = 31 * (31 * hash + state.count()) + state.hash();
+        }
+        return new State(count, hash).toString();
+    }
 
     static byte[] encode(long count) {
         byte[] bytes = new byte[Long.BYTES];

@@ -1,9 +1,11 @@
 package dev.lockstep.raft.benchmarks.replication.adapter;
 
+import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.node.RaftGroup;
 import dev.lockstep.raft.node.RaftHost;
+import dev.lockstep.raft.node.RaftSession;
 import dev.lockstep.raft.spi.Command;
 import dev.lockstep.raft.spi.SnapshotSource;
 import dev.lockstep.raft.spi.StateMachine;
@@ -16,13 +18,19 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Lockstep with one group, file storage and default options. */
+/** Lockstep with file storage and default options. Uses only the API of the first release. */
 final class LockstepAdapter implements Adapter {
-    private final Counter counter = new Counter();
+    private static final int SESSIONS = 4;
+
+    private final List<Counter> counters;
+    private final List<RaftGroup> groups = new ArrayList<>();
+    private final List<RaftSession> sessions = new ArrayList<>();
     private final RaftGroup group;
+    private int nextSession;
 
     LockstepAdapter(NodeConfig config) throws IOException {
         List<String> peers = config.mapNodes(i -> NodeConfig.name(i) + "=" + config.address(i));
@@ -30,11 +38,15 @@ final class LockstepAdapter implements Adapter {
                 RaftHost.builder()
                         .cluster(NodeConfig.CLUSTER)
                         .node(NodeConfig.name(config.index()))
-                        .peers(String.join(",", peers))
+                        .peers(peers.toArray(String[]::new))
                         .storage(FileStorage.in(config.directory("log")))
                         .transport(transport(config))
                         .start();
-        group = host.open("counter", new CounterMachine(counter));
+        counters = Counter.perGroup(config);
+        for (Counter counter : counters) {
+            groups.add(host.open("counter" + groups.size(), new CounterMachine(counter)));
+        }
+        group = groups.get(0);
     }
 
     private static NettyTransport transport(NodeConfig config) {
@@ -50,12 +62,36 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public boolean isLeader() {
-        return group.status().role() == Role.LEADER;
+        return leads(0);
+    }
+
+    @Override
+    public boolean leads(int index) {
+        return groups.get(index).status().role() == Role.LEADER;
+    }
+
+    @Override
+    public void transferLeadership(int index, int node) {
+        var unused = groups.get(index).transferLeadership(new NodeId(NodeConfig.name(node)));
     }
 
     @Override
     public CompletableFuture<?> write(byte[] command) {
         return group.propose(Payload.wrap(command));
+    }
+
+    @Override
+    public CompletableFuture<?> write(int index, byte[] command) {
+        return groups.get(index).propose(Payload.wrap(command));
+    }
+
+    @Override
+    public synchronized CompletableFuture<?> writeInSession(byte[] command) {
+        if (sessions.size() < SESSIONS) {
+            sessions.add(group.openSession().join());
+        }
+        nextSession = (nextSession + 1) % sessions.size();
+        return sessions.get(nextSession).propose(Payload.wrap(command));
     }
 
     @Override
@@ -65,7 +101,7 @@ final class LockstepAdapter implements Adapter {
 
     @Override
     public String digest() {
-        return counter.state().toString();
+        return Counter.digest(counters);
     }
 
     private record CounterMachine(Counter counter) implements StateMachine {

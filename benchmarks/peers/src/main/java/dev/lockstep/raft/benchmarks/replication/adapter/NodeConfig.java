@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record NodeConfig(
         int index,
         int nodes,
+        int groups,
         int firstPort,
         boolean proxied,
         @Nullable String keyStore,

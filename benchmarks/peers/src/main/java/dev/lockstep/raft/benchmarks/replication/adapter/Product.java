@@ -15,6 +15,8 @@ public enum Product {
     RELEASE_4209F61B("Lockstep 4209f61b");
 
     private static final String RELEASE_PREFIX = "RELEASE_";
+    private static final String NO_SESSIONS = "the adapter has no sessions";
+    private static final String ONE_GROUP = "the adapter has one group";
 
     private final String displayName;
 
@@ -29,6 +31,11 @@ public enum Product {
     /** Returns whether this is an earlier release of Lockstep, which runs only on request. */
     public boolean isRelease() {
         return name().startsWith(RELEASE_PREFIX);
+    }
+
+    /** Returns whether this is any version of Lockstep. */
+    public boolean isLockstep() {
+        return this == LOCKSTEP || isRelease();
     }
 
     /** Starts a node in this process. */
@@ -46,12 +53,33 @@ public enum Product {
     /** Returns the features that the adapter lacks, each with the reason. */
     public Map<Feature, String> unsupported() {
         return switch (this) {
-            case LOCKSTEP, ETCD, RELEASE_B7D4F7BC, RELEASE_4209F61B -> Map.of();
-            case JRAFT -> Map.of(Feature.TLS, "the adapter does not configure TLS for Bolt");
-            case RATIS -> Map.of(Feature.TLS, "the adapter does not configure TLS for gRPC");
-            case JGROUPS -> Map.of(Feature.DELAY, "the adapter cannot advertise a proxy's port");
+            case LOCKSTEP, RELEASE_B7D4F7BC, RELEASE_4209F61B -> Map.of();
+            case ETCD -> Map.of(Feature.SESSIONS, NO_SESSIONS, Feature.GROUPS, ONE_GROUP);
+            case JRAFT ->
+                    Map.of(
+                            Feature.SESSIONS,
+                            NO_SESSIONS,
+                            Feature.TLS,
+                            "the adapter does not configure TLS for Bolt");
+            case RATIS ->
+                    Map.of(
+                            Feature.SESSIONS,
+                            NO_SESSIONS,
+                            Feature.TLS,
+                            "the adapter does not configure TLS for gRPC");
+            case JGROUPS ->
+                    Map.of(
+                            Feature.SESSIONS,
+                            NO_SESSIONS,
+                            Feature.GROUPS,
+                            ONE_GROUP,
+                            Feature.DELAY,
+                            "the adapter cannot advertise a proxy's port");
             case AERON ->
                     Map.of(
+                            Feature.SESSIONS, NO_SESSIONS,
+                            Feature.GROUPS, ONE_GROUP,
+                            Feature.FORWARDING, "the adapter's client runs only beside the leader",
                             Feature.READS, "the adapter can reach the service only through the log",
                             Feature.TLS, "Aeron uses UDP, without TLS",
                             Feature.DELAY, "Aeron uses UDP, and the delay proxy forwards TCP");

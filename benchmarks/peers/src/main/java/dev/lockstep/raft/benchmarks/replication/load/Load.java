@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * @param bytes the size of a write, or 0 for reads
  * @param perSecond the rate of an open loop, or 0 for a closed loop
  */
-public record Load(int inFlight, int bytes, int perSecond) {
+public record Load(int inFlight, int bytes, int perSecond, Route route) {
     /** The size of a write where a measurement names none. */
     public static final int DEFAULT_BYTES = 256;
 
@@ -19,6 +19,11 @@ public record Load(int inFlight, int bytes, int perSecond) {
     private static final int LARGE_BYTES = 4_096;
     private static final int OPEN_LOOP_IN_FLIGHT = 2_048;
     private static final Pattern CELL = Pattern.compile("([1-9]\\d{0,5})x(\\d{1,9})");
+
+    /** Creates a load at the leader. */
+    public Load(int inFlight, int bytes, int perSecond) {
+        this(inFlight, bytes, perSecond, Route.LEADER);
+    }
 
     /** Parses closed-loop writes, such as {@code 64x1024}. */
     public static Load parse(String text) {
@@ -41,6 +46,14 @@ public record Load(int inFlight, int bytes, int perSecond) {
 
     public static Load openLoop(int perSecond) {
         return new Load(OPEN_LOOP_IN_FLIGHT, DEFAULT_BYTES, perSecond);
+    }
+
+    public Load via(Route other) {
+        return new Load(inFlight, bytes, perSecond, other);
+    }
+
+    public Load withInFlight(int limit) {
+        return new Load(limit, bytes, perSecond, route);
     }
 
     public boolean isRead() {

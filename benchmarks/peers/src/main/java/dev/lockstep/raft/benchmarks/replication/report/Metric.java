@@ -9,10 +9,11 @@ public enum Metric {
     P99("p99 ms", "p99 latency in ms"),
     P999("p99.9 ms", "p99.9 latency in ms"),
     CPU("CPU us/op", "CPU per operation in µs, all nodes"),
+    ALLOCATION("heap B/op", "Heap bytes allocated per operation, all nodes"),
     JIT("JIT %", "Percent of the CPU time in JIT compiler threads"),
     OTHERS("others %", "Percent of the machine used by the resting clusters"),
     DOWNTIME("downtime ms", "Downtime in ms"),
-    ERRORS("errors", "Failed operations");
+    ERRORS("errors", "Failed operations, including unknown outcomes");
 
     private final String heading;
     private final String title;

@@ -1,7 +1,9 @@
 package dev.lockstep.raft.benchmarks.replication.report;
 
 import dev.lockstep.raft.benchmarks.replication.adapter.Product;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -23,6 +25,28 @@ record Series(String system, List<Sample> samples) {
 
     boolean isLockstep() {
         return system.equals(Product.LOCKSTEP.toString());
+    }
+
+    boolean isRelease() {
+        return Stream.of(Product.values())
+                .anyMatch(product -> product.isRelease() && product.toString().equals(system));
+    }
+
+    /** Returns this throughput divided by another's, in each round that measured both. */
+    Series dividedBy(Series base) {
+        List<Sample> ratios = new ArrayList<>();
+        for (Sample own : samples) {
+            for (Sample other : base.samples) {
+                Double dividend = own.values().get(Metric.THROUGHPUT);
+                Double divisor = other.values().get(Metric.THROUGHPUT);
+                if (own.round() == other.round() && dividend != null && divisor != null) {
+                    ratios.add(
+                            Sample.measured(
+                                    own.round(), Map.of(Metric.THROUGHPUT, dividend / divisor)));
+                }
+            }
+        }
+        return new Series(system, ratios);
     }
 
     OptionalDouble median(Metric metric) {

@@ -11,7 +11,10 @@ record Summary(List<Table> tables) {
 
     String markdown() {
         StringBuilder text = new StringBuilder(headline());
-        Stream.concat(HEADLINE.stream(), Stream.of(Metric.JIT, Metric.DOWNTIME))
+        text.append(new Ratios(tables).markdown());
+        Stream.concat(
+                        HEADLINE.stream(),
+                        Stream.of(Metric.ALLOCATION, Metric.ERRORS, Metric.JIT, Metric.DOWNTIME))
                 .forEach(metric -> text.append(bySystem(metric)));
         String notes =
                 tables.stream().flatMap(Summary::notes).distinct().collect(Collectors.joining());
@@ -69,7 +72,7 @@ record Summary(List<Table> tables) {
         return section(metric.title(), systems.stream().map(Series::displayName).toList(), rows);
     }
 
-    private static String section(String title, List<String> columns, CharSequence rows) {
+    static String section(String title, List<String> columns, CharSequence rows) {
         if (rows.isEmpty()) {
             return "";
         }

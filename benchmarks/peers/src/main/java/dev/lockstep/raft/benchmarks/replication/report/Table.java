@@ -49,7 +49,11 @@ record Table(Scenario scenario, List<Series> rows) {
 
     private DoubleStream medians(Metric metric, boolean lockstep) {
         return rows.stream()
-                .filter(row -> row.isLockstep() == lockstep && row.isComparable())
+                .filter(
+                        row ->
+                                row.isLockstep() == lockstep
+                                        && !row.isRelease()
+                                        && row.isComparable())
                 .flatMapToDouble(row -> row.median(metric).stream());
     }
 

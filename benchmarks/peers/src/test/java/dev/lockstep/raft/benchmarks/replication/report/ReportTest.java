@@ -70,6 +70,20 @@ class ReportTest {
     }
 
     @Test
+    void comparesWithReleasesAndWithWritesAtTheLeader() {
+        Report report = new Report(directory, Map.of(), line -> {});
+        report.add(WRITE, "lockstep", sample(600, 1));
+        report.add(WRITE, "4209f61b", sample(400, 1));
+        report.add(WRITE, "jraft", sample(200, 1));
+        report.add(new Scenario("follower", WRITE.load()), "lockstep", sample(480, 1));
+
+        assertThat(report.markdown())
+                .contains("600 (3.00×)")
+                .contains("| writes: 1 in flight, 256 B | 1.50 |")
+                .contains("| follower: 1 in flight, 256 B | 0.800 |");
+    }
+
+    @Test
     void failuresNameLogsRelativeToTheRun() {
         Report report = new Report(directory, Map.of(), line -> {});
         report.add(WRITE, "ratis", Sample.failed(1, "see " + directory.resolve("output.log")));
