@@ -64,7 +64,7 @@ final class JRaftAdapter implements Adapter {
     private NodeOptions options(NodeConfig config, int group) throws IOException {
         NodeOptions options = new NodeOptions();
         options.setInitialConf(new Configuration(peers));
-        options.setElectionTimeoutMs(NodeConfig.ELECTION_TIMEOUT_MILLIS);
+        options.setElectionTimeoutMs(config.peerElectionTimeoutMillis());
         options.setLogUri(config.directory("log" + group).toString());
         options.setRaftMetaUri(config.directory("meta" + group).toString());
         options.setDisableCli(true);

@@ -48,6 +48,11 @@ public record NodeConfig(
         return firstPort + node * PORTS_PER_NODE + (proxied ? PORTS_PER_NODE - 1 : 0);
     }
 
+    /** The peers send heartbeats per group. For many groups, their usual rate saturates a CPU. */
+    int peerElectionTimeoutMillis() {
+        return groups > 16 ? 5 * ELECTION_TIMEOUT_MILLIS : ELECTION_TIMEOUT_MILLIS;
+    }
+
     String address(int node) {
         return LOOPBACK + ":" + advertisedPort(node);
     }

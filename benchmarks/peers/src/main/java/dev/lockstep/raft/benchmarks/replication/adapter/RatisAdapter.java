@@ -89,7 +89,7 @@ final class RatisAdapter implements Adapter {
         GrpcConfigKeys.Server.setHost(properties, NodeConfig.LOOPBACK);
         GrpcConfigKeys.Server.setPort(properties, config.listenPort());
         var timeout =
-                TimeDuration.valueOf(NodeConfig.ELECTION_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                TimeDuration.valueOf(config.peerElectionTimeoutMillis(), TimeUnit.MILLISECONDS);
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, timeout);
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, timeout.multiply(2));
         RaftServerConfigKeys.Read.setOption(
