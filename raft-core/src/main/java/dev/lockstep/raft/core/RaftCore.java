@@ -323,7 +323,7 @@ public final class RaftCore {
     }
 
     public Role role() {
-        return roles.fault() != null ? Role.HALTED : roles.current().role();
+        return roles.role();
     }
 
     /**

@@ -115,6 +115,12 @@ public final class CoreProbe implements Effect.Runner {
         return new CoreProbe(servers, new SimDisk(founding, hardState, log(logTerms)), options);
     }
 
+    /** Server 2 of three, recovered with that term, no vote, and that log. */
+    static CoreProbe secondServer(long term, long... logTerms) {
+        SimDisk disk = new SimDisk(founding(3), new HardState(term, null), log(logTerms));
+        return new CoreProbe(id(2), 3, disk, OPTIONS);
+    }
+
     /** Server 1 of three as a witness, recovered with that term, no vote, and that log. */
     static CoreProbe witnessOf(RaftOptions options, long term, List<Entry> log) {
         Membership membership = Membership.ofVoters(List.of(witness(1), id(2), id(3)));

@@ -20,6 +20,9 @@ public final class Progress {
 
     private static final int MAX_DOUBLINGS = 4;
 
+    /** Bounds the age of what only a heartbeat response reports, such as the election priority. */
+    private static final byte MAX_OMITTED_HEARTBEATS = 3;
+
     public final ReplicaId replica;
 
     /** The follower has persisted the leader's log up to this index. Never decreases. */
@@ -86,6 +89,12 @@ public final class Progress {
 
     /** The last quiescence attempt that the follower accepted. */
     private long quiescedIn;
+
+    /** The commit index that the follower learns from the last append. */
+    private long sentCommit;
+
+    /** The number of heartbeats that appends may still replace. */
+    private byte omittable;
 
     public Progress(ReplicaId replica, long next, long nowNanos) {
         this.replica = replica;
@@ -184,6 +193,32 @@ public final class Progress {
 
     public void confirmed(long round) {
         confirmedRound = Math.max(confirmedRound, round);
+        omittable = MAX_OMITTED_HEARTBEATS;
+    }
+
+    /** Records the commit index in the append that was just {@link #sent}. */
+    public void sentCommit(long index) {
+        sentCommit = Math.min(index, next - 1);
+    }
+
+    /**
+     * Returns whether appends have done the work of a periodic heartbeat, and counts the omission
+     * if so.
+     *
+     * @param earlierIndex the leader's last index when the previous heartbeat was due. An
+     *     acknowledgement beyond it proves that messages and the follower's disk have worked since
+     *     then
+     * @param commit the commit index that the heartbeat would carry
+     * @param round the round that the heartbeat would carry, on which reads and leases depend
+     */
+    public boolean omitHeartbeat(long earlierIndex, long commit, long round) {
+        boolean omit =
+                omittable > 0
+                        && match > earlierIndex
+                        && sentCommit >= commit
+                        && confirmedRound == round;
+        omittable = (byte) (omit ? omittable - 1 : 0);
+        return omit;
     }
 
     public void health(long millis) {
@@ -283,6 +318,7 @@ public final class Progress {
             return; // stale: the probe or the match index has moved since
         }
         paused = true;
+        omittable = 0;
         retransmission.discardSample();
         if (probing) {
             probeSent = false;
@@ -390,6 +426,7 @@ public final class Progress {
 
     private void probeFrom(long index) {
         probing = true;
+        omittable = 0;
         probeSent = false;
         paused = false;
         loadingFrom = 0;

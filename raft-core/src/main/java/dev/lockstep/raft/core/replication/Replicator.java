@@ -78,6 +78,7 @@ public final class Replicator {
                 follower.replica,
                 new AppendEntries(terms.current(), previous, entries, commits.committed()));
         follower.sent(entries, env.now());
+        follower.sentCommit(commits.committed());
     }
 
     /** Sends loaded entries to the followers that wait for them. */

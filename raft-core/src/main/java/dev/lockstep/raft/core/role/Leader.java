@@ -49,6 +49,12 @@ import org.jspecify.annotations.Nullable;
  * confirms its leadership for reads.
  */
 public final class Leader extends RoleState implements Reconfiguration.Leadership {
+    /** Heartbeats are omitted only if an election timeout has at least this many intervals. */
+    private static final int MIN_INTERVALS_TO_OMIT = 8;
+
+    /** An index that no follower can exceed, so that every follower gets its heartbeat. */
+    private static final long OMIT_NONE = Long.MAX_VALUE;
+
     private final ProgressTracker followers;
     private final Reconfiguration reconfiguration;
     private final ReadQueue reads = new ReadQueue();
@@ -61,6 +67,15 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     private final long term;
     private long uncommittedBytes;
     private long nextHeartbeatNanos;
+
+    /** When the last heartbeats were due, and the last index at that time. */
+    private long beatNanos;
+
+    private long beatIndex = OMIT_NONE;
+
+    /** When a heartbeat last carried {@code cutOff}, which only another heartbeat clears. */
+    private long cutOffNanos = Progress.NEVER;
+
     private @Nullable LeaderTransfer transfer;
     private @Nullable StateComparison comparison;
 
@@ -236,6 +251,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onDeadline() {
         nextHeartbeatNanos = state.env.now() + heartbeatIntervalNanos();
+        long omitAfterIndex = mayOmitHeartbeats() ? beatIndex : OMIT_NONE;
+        beatNanos = state.env.now();
+        beatIndex = state.log.lastIndex();
         if (followers.silenceNanos() >= state.env.stretchedTimeoutNanos()) {
             onResign(); // another leader may already exist (§6.2)
             return;
@@ -271,7 +289,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             return;
         }
         leases.onHeartbeat();
-        sendHeartbeats();
+        sendHeartbeats(omitAfterIndex);
         followers.pruneRemoved();
         reconfiguration.onHeartbeat();
     }
@@ -283,9 +301,22 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         return Math.min(state.env.slowdown() * interval, longest);
     }
 
-    private void sendHeartbeats() {
+    /** An omitted heartbeat can leave a follower without a message for one more interval. */
+    private boolean mayOmitHeartbeats() {
+        long interval = state.env.heartbeatNanos();
+        long timeout = state.env.electionTimeoutNanos();
+        return MIN_INTERVALS_TO_OMIT * interval <= timeout
+                && state.env.now() - beatNanos <= 2 * interval
+                && cutOffNanos < state.env.now() - timeout;
+    }
+
+    /** Sends heartbeats, except where {@link Progress#omitHeartbeat} finds one redundant. */
+    private void sendHeartbeats(long omitAfterIndex) {
         leases.sent();
         boolean cutOff = followers.silenceNanos() >= state.env.stretchedTimeoutNanos() / 2;
+        if (cutOff) {
+            cutOffNanos = state.env.now();
+        }
         List<Progress> all = followers.all();
         for (int i = 0; i < all.size(); i++) {
             Progress follower = all.get(i);
@@ -294,6 +325,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             }
             // Capped, because the follower's log may differ after its match index.
             long commit = Math.min(state.commits.committed(), follower.match());
+            if (!cutOff && follower.omitHeartbeat(omitAfterIndex, commit, reads.round())) {
+                continue;
+            }
             state.outbox.send(
                     follower.replica,
                     new Heartbeat(state.terms.current(), commit, reads.round(), cutOff));
@@ -607,7 +641,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             return;
         }
         if (readHandler.startRound()) {
-            sendHeartbeats();
+            sendHeartbeats(OMIT_NONE);
         }
         readHandler.answerReads(); // a new membership may need fewer responses
         witnesses.updateLimit();

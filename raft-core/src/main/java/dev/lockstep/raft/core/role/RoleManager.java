@@ -10,6 +10,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.model.Role;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     private final RaftState state;
     private RoleState current;
     private @Nullable Fault fault;
+
+    /** The role of {@link #current}, or HALTED. Kept here because the host reads it very often. */
+    private Role role;
 
     /** Creates the shared state and the first role, which the caller then announces and enters. */
     public RoleManager(Environment env, RecoveredReplica recovered, BootstrapState bootstrap) {
@@ -34,6 +38,11 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
                             ? new Follower(state, this)
                             : new BootstrapRole(state, this);
         }
+        role = current.role();
+    }
+
+    public Role role() {
+        return role;
     }
 
     public RaftState state() {
@@ -58,6 +67,7 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     public void become(RoleState next) {
         current.onLeave();
         current = next;
+        role = fault == null ? next.role() : Role.HALTED;
         state.knownLeader.becomes(next instanceof Leader ? state.env.self() : null);
         announceRole();
         next.onEnter();
@@ -75,6 +85,7 @@ public final class RoleManager implements RoleTransitions, SnapshotRole {
     public void halt(Fault why) {
         if (fault == null) {
             fault = why;
+            role = Role.HALTED;
             state.knownLeader.becomes(null);
             state.outbox.halt(why);
             if (current instanceof Leader leader) {
