@@ -50,8 +50,17 @@ public final class QueryLoops {
     public record Share(GroupTasks tasks, int limit) {}
 
     private static final class GroupQueue {
-        final Deque<Runnable> tasks = new ArrayDeque<>(0);
+        /** Null until the first task. */
+        private @Nullable Deque<Runnable> tasks;
+
         int running;
+
+        Deque<Runnable> tasks() {
+            if (tasks == null) {
+                tasks = new ArrayDeque<>();
+            }
+            return tasks;
+        }
     }
 
     private record Task(GroupQueue group, Runnable work) {}
@@ -84,7 +93,7 @@ public final class QueryLoops {
                 idle.push(started);
             }
         }
-        group.tasks.addLast(work);
+        group.tasks().addLast(work);
         enqueue(group);
         Task task = idle.isEmpty() ? null : take();
         if (task != null) {
@@ -98,7 +107,7 @@ public final class QueryLoops {
     }
 
     private void enqueue(GroupQueue group) {
-        if (group.tasks.isEmpty()) {
+        if (group.tasks().isEmpty()) {
             return;
         }
         if (group.running == 0) {
@@ -117,7 +126,7 @@ public final class QueryLoops {
         }
         GroupQueue group = groups.iterator().next();
         groups.remove(group);
-        Task task = new Task(group, group.tasks.removeFirst());
+        Task task = new Task(group, group.tasks().removeFirst());
         group.running++;
         running++;
         enqueue(group);

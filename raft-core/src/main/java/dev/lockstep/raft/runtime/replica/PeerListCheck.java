@@ -3,12 +3,14 @@ package dev.lockstep.raft.runtime.replica;
 import dev.lockstep.raft.core.RaftCore;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Configuration;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -29,10 +31,12 @@ final class PeerListCheck {
     private final RaftCore core;
     private final GroupHandle group;
 
-    /** Nodes in any configuration seen since the replica was opened. */
-    private final Set<NodeId> seenMembers = new TreeSet<>();
+    private @Nullable Membership latest;
 
-    private final Set<NodeId> suspects = new TreeSet<>();
+    /** Nodes in the earlier configurations seen since the replica was opened. */
+    private Set<NodeId> earlierMembers = Set.of();
+
+    private Set<NodeId> suspects = Set.of();
 
     PeerListCheck(RaftCore core, GroupHandle group) {
         this.core = core;
@@ -40,13 +44,17 @@ final class PeerListCheck {
     }
 
     void configurationChanged(Configuration now) {
-        boolean first = seenMembers.isEmpty();
-        now.membership().replicas().forEach(member -> seenMembers.add(member.node()));
+        boolean first = latest == null;
+        if (latest != null && !latest.equals(now.membership())) {
+            earlierMembers = seenMembers();
+        }
+        latest = now.membership();
         NodeId self = core.self().node();
         List<NodeId> listed = core.foundingState().initialNodes();
         if (!first || !listed.contains(self) || !isInitial(now)) {
             return;
         }
+        Set<NodeId> seenMembers = seenMembers();
         if (!seenMembers.contains(self)) {
             suspect(self);
         } else if (!seenMembers.containsAll(listed)) {
@@ -61,6 +69,14 @@ final class PeerListCheck {
                             List.copyOf(seenMembers),
                             REMEDY);
         }
+    }
+
+    private Set<NodeId> seenMembers() {
+        Set<NodeId> seen = new TreeSet<>(earlierMembers);
+        if (latest != null) {
+            latest.replicas().forEach(member -> seen.add(member.node()));
+        }
+        return seen;
     }
 
     void received(NodeId from, FoundingState theirs) {
@@ -80,7 +96,9 @@ final class PeerListCheck {
     }
 
     private void suspect(NodeId node) {
-        if (!seenMembers.contains(node) && suspects.add(node)) {
+        if (!suspects.contains(node) && !seenMembers().contains(node)) {
+            suspects = new TreeSet<>(suspects);
+            suspects.add(node);
             long graceNanos = GRACE_ELECTION_TIMEOUTS * group.options().electionTimeout().toNanos();
             group.coreLoop().after(graceNanos, () -> warnUnlessAdded(node));
         }
@@ -90,7 +108,8 @@ final class PeerListCheck {
         NodeId self = core.self().node();
         Configuration now = group.view().configuration();
         // A new member hears from the leader before it receives the entry that added it.
-        boolean added = seenMembers.contains(node) || (node.equals(self) && core.leader() != null);
+        boolean added =
+                seenMembers().contains(node) || (node.equals(self) && core.leader() != null);
         if (!added
                 && now != null
                 && core.fault() == null
