@@ -27,9 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,38 +37,36 @@ public final class AdminCoordinator {
     private final CoreScheduler host;
     private RaftOptions options;
     private final ReplicaId self;
-    private final Consumer<Event> core;
-    private final BiPredicate<ReplicaId, Message> network;
+    private final Owner replica;
     private final GroupView view;
-    private final Supplier<Map<NodeId, Boolean>> connections;
     private @Nullable Requests requests;
     private @Nullable List<Waiter<NodeId>> awaitingLeader;
     private Role role = Role.FOLLOWER;
     private @Nullable ReplicaId leader;
 
-    /**
-     * Creates the coordinator for one replica.
-     *
-     * @param core delivers an event to the core
-     * @param network sends a message and returns whether the transport accepted it
-     * @param view supplies the membership, and the cause when there is no leader
-     * @param connections supplies whether each known host is connected
-     */
+    /** The replica that runs the requests. */
+    public interface Owner {
+        /** Delivers an event to the core. */
+        void step(Event event);
+
+        /** Sends a message and returns whether the transport accepted it. */
+        boolean sendSoon(ReplicaId to, Message message);
+
+        /** Returns whether each known host is connected. */
+        Map<NodeId, Boolean> connections();
+    }
+
     public AdminCoordinator(
             CoreScheduler host,
             RaftOptions options,
             ReplicaId self,
-            Consumer<Event> core,
-            BiPredicate<ReplicaId, Message> network,
-            GroupView view,
-            Supplier<Map<NodeId, Boolean>> connections) {
+            Owner replica,
+            GroupView view) {
         this.host = host;
         this.options = options;
         this.self = self;
-        this.core = core;
-        this.network = network;
+        this.replica = replica;
         this.view = view;
-        this.connections = connections;
     }
 
     /** Created on first use, because most replicas never see such a request. */
@@ -114,7 +109,7 @@ public final class AdminCoordinator {
     /** Starts a leadership transfer, and completes the waiter by {@code untilNanos}. */
     public void transfer(@Nullable NodeId target, long untilNanos, Waiter<NodeId> waiter) {
         long id = requests().transfers.add(waiter);
-        core.accept(new Event.Transfer(id, target));
+        replica.step(new Event.Transfer(id, target));
         // A leader that steps down learns the outcome only when a successor is elected, which may
         // never happen.
         long expiryNanos =
@@ -201,14 +196,14 @@ public final class AdminCoordinator {
             return;
         }
         for (ReplicaId candidate : possibleLeaders()) {
-            boolean unused = network.test(candidate, new CountCopies(probeId(id), 0));
+            boolean unused = replica.sendSoon(candidate, new CountCopies(probeId(id), 0));
         }
         requestLater(id);
     }
 
     private void submit(long id, MembershipChange change) {
         requests().changes.submittedLocally(id);
-        core.accept(new Event.ChangeMembership(id, change));
+        replica.step(new Event.ChangeMembership(id, change));
     }
 
     /** A non-member's configuration may be too old to name the leader, so it asks every host. */
@@ -220,7 +215,7 @@ public final class AdminCoordinator {
         if (leader != null && known.membership().contains(self)) {
             return List.of(leader);
         }
-        Set<NodeId> nodes = new TreeSet<>(connections.get().keySet());
+        Set<NodeId> nodes = new TreeSet<>(replica.connections().keySet());
         known.membership().voters().forEach(voter -> nodes.add(voter.node()));
         nodes.remove(self.node());
         return nodes.stream().map(Outbox::anyOn).toList();
@@ -251,7 +246,7 @@ public final class AdminCoordinator {
                 request.id(),
                 options.electionTimeout(),
                 () -> {
-                    if (network.test(to, request)) {
+                    if (replica.sendSoon(to, request)) {
                         requests().changes.resent(request.id());
                     }
                     resendLater(to, request);
@@ -299,7 +294,7 @@ public final class AdminCoordinator {
         MembershipChange change = requests().changes.unsent(id);
         if (change != null && reply.outcome() == ProposalReply.Outcome.DONE) {
             RequestChange request = new RequestChange(id, change);
-            if (network.test(from, request)) {
+            if (replica.sendSoon(from, request)) {
                 requests().changes.sent(id, from, reply.term());
                 resendLater(from, request);
             }

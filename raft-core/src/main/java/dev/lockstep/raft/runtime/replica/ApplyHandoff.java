@@ -9,31 +9,27 @@ final class ApplyHandoff {
     /** A few round trips within a data center. */
     static final long INTERVAL_NANOS = 4_000_000;
 
-    private final Runnable startQueue;
     private long startedIndex;
     private long startedNanos;
 
-    ApplyHandoff(Runnable startQueue) {
-        this.startQueue = startQueue;
-    }
-
     /**
-     * Starts the queued batches, unless they can wait for a later turn.
+     * Returns whether the caller must start the queued batches, or they can wait for a later turn.
      *
      * @param queuedIndex the last index of the queued batches
      * @param awaitedIndex the last index that a request or subscriber awaits
      * @param expectsMore whether the log has uncommitted entries, so that another turn will follow
      */
-    void endOfTurn(long queuedIndex, long awaitedIndex, boolean expectsMore, long nowNanos) {
+    boolean endOfTurn(long queuedIndex, long awaitedIndex, boolean expectsMore, long nowNanos) {
         if (queuedIndex == startedIndex) {
-            return;
+            return false;
         }
         long sinceNanos = nowNanos - startedNanos;
         boolean startedRecently = sinceNanos >= 0 && sinceNanos < INTERVAL_NANOS;
         if (awaitedIndex > startedIndex || !expectsMore || !startedRecently) {
             startedIndex = queuedIndex;
             startedNanos = nowNanos;
-            startQueue.run();
+            return true;
         }
+        return false;
     }
 }

@@ -1,15 +1,13 @@
 package dev.lockstep.raft.runtime.replica;
 
-import dev.lockstep.raft.core.RaftCore;
+import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.RaftOptions;
+import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
-import dev.lockstep.raft.runtime.monitor.GroupView;
 import dev.lockstep.raft.runtime.request.Proposal;
-import dev.lockstep.raft.runtime.request.Proposals;
 import java.util.List;
-import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,12 +15,7 @@ import org.jspecify.annotations.Nullable;
  * whether its completion must wake the core loop. Confined to the core loop unless noted.
  */
 final class ApplyTracker {
-    private final RaftCore core;
-    private final RaftOptions options;
-    private final Proposals proposals;
-    private final GroupTurn turn;
-    private final GroupView view;
-    private final LongConsumer applied;
+    private final Replica replica;
 
     // The batches in flight that have proposals.
     private @Nullable Batch oldest;
@@ -44,20 +37,30 @@ final class ApplyTracker {
         }
     }
 
-    /** Creates a tracker that reports the applied index to {@code applied} on the core loop. */
-    ApplyTracker(
-            RaftCore core,
-            RaftOptions options,
-            Proposals proposals,
-            GroupTurn turn,
-            GroupView view,
-            LongConsumer applied) {
-        this.core = core;
-        this.options = options;
-        this.proposals = proposals;
-        this.turn = turn;
-        this.view = view;
-        this.applied = applied;
+    /** Tells the core loop that the applier has reached an index. */
+    private final class Report extends GroupTurn.Task {
+        private final long index;
+        private final boolean awaited;
+
+        Report(long index) {
+            super(replica.turn);
+            this.index = index;
+            this.awaited = index <= awaitedIndex;
+        }
+
+        @Override
+        boolean isAwaited() {
+            return awaited;
+        }
+
+        @Override
+        void perform() {
+            finished(index);
+        }
+    }
+
+    ApplyTracker(Replica replica) {
+        this.replica = replica;
     }
 
     /** Returns the last index submitted to the applier, in a batch or a snapshot. */
@@ -82,7 +85,7 @@ final class ApplyTracker {
      */
     @Nullable Proposal[] submit(List<Entry> entries, Role role) {
         submittedIndex = entries.get(entries.size() - 1).index();
-        @Nullable Proposal[] waiting = proposals.takeFor(entries);
+        @Nullable Proposal[] waiting = replica.proposals.takeFor(entries);
         boolean hasProposals = hasAny(waiting);
         if (hasProposals) {
             Batch batch = new Batch(submittedIndex, waiting);
@@ -104,7 +107,8 @@ final class ApplyTracker {
      * process it with its next message.
      */
     private boolean isAwaited(Role role) {
-        return role != Role.FOLLOWER || core.unappliedBytes() > options.maxApplyingBytes() / 2;
+        return role != Role.FOLLOWER
+                || replica.core.unappliedBytes() > replica.options.maxApplyingBytes() / 2;
     }
 
     private static boolean hasAny(@Nullable Proposal[] waiting) {
@@ -120,8 +124,8 @@ final class ApplyTracker {
     void awaitSubmitted() {
         if (awaitedIndex < submittedIndex) {
             awaitedIndex = submittedIndex;
-            if (view.appliedIndex() > core.appliedIndex()) {
-                turn.post(() -> {}); // one has just finished without waking the loop
+            if (replica.view.appliedIndex() > replica.core.appliedIndex()) {
+                replica.turn.post(() -> {}); // one has just finished without waking the loop
             }
         }
     }
@@ -130,15 +134,23 @@ final class ApplyTracker {
     void submitSnapshot(long index) {
         submittedIndex = index;
         awaitedIndex = submittedIndex;
-        proposals.coveredBySnapshot(submittedIndex);
+        replica.proposals.coveredBySnapshot(submittedIndex);
     }
 
     /** Reports progress. Called on the apply thread. */
-    void reached(long index) {
-        turn.post(() -> finished(index), index <= awaitedIndex);
+    void applied(long index) {
+        replica.turn.submit(new Report(index));
         // Published after the post, so that a request made on seeing this index is handled after
         // the replica has learned it.
-        view.applied(index);
+        replica.view.applied(index);
+    }
+
+    void failed(Fault fault) {
+        replica.post(() -> replica.fail(fault));
+    }
+
+    void hashed(StateHash hash) {
+        replica.post(() -> replica.step(new Event.Hashed(hash)));
     }
 
     private void finished(long index) {
@@ -149,9 +161,9 @@ final class ApplyTracker {
             if (oldest == null) {
                 newest = null;
             }
-            proposals.finished(batch.waiting);
+            replica.proposals.finished(batch.waiting);
         }
-        applied.accept(index);
+        replica.step(new Event.Applied(index));
     }
 
     /** Returns whether a local or forwarded proposal is waiting for a submitted batch. */

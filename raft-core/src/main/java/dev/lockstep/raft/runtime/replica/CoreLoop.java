@@ -4,6 +4,7 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
+import dev.lockstep.raft.runtime.apply.ApplyWakeups;
 import dev.lockstep.raft.runtime.log.EntryCacheLimiter;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
@@ -79,6 +80,7 @@ public final class CoreLoop implements CoreScheduler {
     private boolean hasUnannouncedMessages;
 
     private final HeartbeatTimers heartbeats = new HeartbeatTimers(this);
+    final ApplyWakeups applyWakeups = new ApplyWakeups();
     private final TimerBarrier timerBarrier = new TimerBarrier(this);
     private volatile EventLoop loop = NotStarted.LOOP;
     private volatile @Nullable EventLoop transportLoop;
@@ -392,8 +394,12 @@ public final class CoreLoop implements CoreScheduler {
             return;
         }
         unflushed = false;
-        for (int i = 0; i < due.size(); i++) {
-            due.get(i).runTurn();
+        try {
+            for (int i = 0; i < due.size(); i++) {
+                due.get(i).runTurn();
+            }
+        } finally {
+            applyWakeups.flush();
         }
         int taken = due.size();
         due.clear();

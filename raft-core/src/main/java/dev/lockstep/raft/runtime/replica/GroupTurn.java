@@ -42,9 +42,17 @@ public final class GroupTurn {
 
         abstract void perform();
 
+        /**
+         * Returns false if the task can wait for the next turn, which comes at the latest with the
+         * next heartbeat or when the group wakes.
+         */
+        boolean isAwaited() {
+            return true;
+        }
+
         @Override
         public final void run() {
-            turn.add(this, true);
+            turn.add(this, isAwaited());
         }
     }
 
@@ -58,18 +66,12 @@ public final class GroupTurn {
         host.post(wrap(task));
     }
 
-    /**
-     * Posts a task, optionally without scheduling a turn.
-     *
-     * @param awaited false if the task can wait for the next turn, which comes at the latest with
-     *     the next heartbeat or when the group wakes
-     */
-    void post(Runnable task, boolean awaited) {
-        if (awaited) {
-            post(task);
+    /** Posts a task, and wakes the loop if it is awaited. Thread-safe. */
+    void submit(Task task) {
+        if (task.isAwaited()) {
+            host.post(task);
         } else {
-            Task queued = wrap(task);
-            host.postQuietly(() -> add(queued, false));
+            host.postQuietly(task);
         }
     }
 

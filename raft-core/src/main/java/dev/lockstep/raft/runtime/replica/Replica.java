@@ -36,7 +36,6 @@ import dev.lockstep.raft.runtime.monitor.ReplicaMeter;
 import dev.lockstep.raft.runtime.monitor.StatusPublisher;
 import dev.lockstep.raft.runtime.request.Proposals;
 import dev.lockstep.raft.runtime.request.Reads;
-import dev.lockstep.raft.runtime.snapshot.DownloadAdmission;
 import dev.lockstep.raft.runtime.snapshot.ReplicaSnapshots;
 import dev.lockstep.raft.runtime.snapshot.SnapshotOwner;
 import dev.lockstep.raft.runtime.time.LogClockSync;
@@ -46,6 +45,7 @@ import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateMachine;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,7 +55,7 @@ import org.slf4j.Logger;
  * local clients, {@link ReplicaMessages} handles peers, and {@link ReplicaEffects} runs the
  * effects; all three use this class's fields. Confined to the core loop unless noted.
  */
-public final class Replica implements SnapshotOwner {
+public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     private static final Logger LOG = Loggers.of(Replica.class);
 
     final GroupId group;
@@ -79,7 +79,6 @@ public final class Replica implements SnapshotOwner {
     final PeerListCheck peerList;
     final GroupView view;
     final ReplicaSnapshots snapshots;
-    final DownloadAdmission download;
     final ReplicaWrites writes;
     final ReplicaRequests requests;
     final ReplicaMessages messages;
@@ -162,15 +161,7 @@ public final class Replica implements SnapshotOwner {
                 host.metrics() == RaftMetrics.NONE
                         ? null
                         : new ReplicaMeter(group, host.clock(), host.metrics());
-        this.admin =
-                new AdminCoordinator(
-                        host,
-                        options,
-                        core.self(),
-                        this::step,
-                        messages::sendSoon,
-                        view,
-                        () -> host.replicas().connections());
+        this.admin = new AdminCoordinator(host, options, core.self(), this, view);
         this.copies = new CopyCountRequests();
         this.replies =
                 new ReplySender(
@@ -199,15 +190,8 @@ public final class Replica implements SnapshotOwner {
                         this::step,
                         replies::to,
                         handle.admission()::queueFull);
-        this.applyTracker =
-                new ApplyTracker(
-                        core,
-                        options,
-                        proposals,
-                        turn,
-                        view,
-                        index -> step(new Event.Applied(index)));
-        this.handoff = new ApplyHandoff(handle.applyQueue()::start);
+        this.applyTracker = new ApplyTracker(this);
+        this.handoff = new ApplyHandoff();
         this.handle = handle;
         this.reads = new Reads(handle.nextId());
         this.applier =
@@ -224,9 +208,9 @@ public final class Replica implements SnapshotOwner {
                                 host.clock()),
                         handle.applyQueue().load(),
                         handle.events(),
-                        applyTracker::reached,
-                        fault -> turn.post(() -> fail(fault)),
-                        hash -> turn.post(() -> step(new Event.Hashed(hash))),
+                        applyTracker::applied,
+                        applyTracker::failed,
+                        applyTracker::hashed,
                         host.clock(),
                         host.metrics());
         this.sessionExpiry =
@@ -234,13 +218,6 @@ public final class Replica implements SnapshotOwner {
                         options,
                         applier,
                         expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
-        this.download =
-                new DownloadAdmission(
-                        host.shared().snapshots(),
-                        this,
-                        options,
-                        this::isDownloading,
-                        (task, nanos) -> host.after(nanos, task));
         this.snapshots =
                 new ReplicaSnapshots(
                         group,
@@ -249,14 +226,30 @@ public final class Replica implements SnapshotOwner {
                         applier,
                         store.snapshots(),
                         host.shared().snapshots(),
-                        download,
+                        options,
                         snapshotLoop,
                         receiveLoop,
                         readLoop,
                         listener);
     }
 
-    private boolean isDownloading() {
+    @Override
+    public boolean sendSoon(ReplicaId to, Message message) {
+        return messages.sendSoon(to, message);
+    }
+
+    @Override
+    public Map<NodeId, Boolean> connections() {
+        return host.replicas().connections();
+    }
+
+    @Override
+    public void runAfter(Runnable task, long nanos) {
+        host.after(nanos, task);
+    }
+
+    @Override
+    public boolean isDownloading() {
         return core.snapshotDownload() != null;
     }
 
@@ -333,7 +326,7 @@ public final class Replica implements SnapshotOwner {
         replies.changeOptions(next);
         gate.changeOptions(next);
         sessionExpiry.changeOptions(next);
-        download.changeOptions(next);
+        snapshots.changeOptions(next);
         step(new Event.OptionsChanged(next));
     }
 
@@ -364,7 +357,7 @@ public final class Replica implements SnapshotOwner {
 
     @Override
     public void restored(long index) {
-        applyTracker.reached(index);
+        applyTracker.applied(index);
     }
 
     /** Returns whether the replica must send no more messages. */
@@ -523,7 +516,9 @@ public final class Replica implements SnapshotOwner {
         // A subscriber may wait for any entry.
         long awaited = applier.publishesEvents() ? queued : applyTracker.awaitedIndex();
         boolean expectsMore = core.commitIndex() < core.lastIndex() && !isStopped();
-        handoff.endOfTurn(queued, awaited, expectsMore, now);
+        if (handoff.endOfTurn(queued, awaited, expectsMore, now)) {
+            handle.applyQueue().start(host.applyWakeups, now);
+        }
     }
 
     /**

@@ -222,7 +222,7 @@ final class ReplicaMessages {
 
     void send(Effect.Send effect) {
         if (effect.message() instanceof FetchSnapshot request) {
-            if (replica.download.mayRequest(effect.to().node())) {
+            if (replica.snapshots.download().mayRequest(effect.to().node())) {
                 send(
                         effect.to(),
                         replica.options.snapshotCompression()

@@ -7,8 +7,6 @@ import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.spi.MemoryBudget;
-import java.util.function.BooleanSupplier;
-import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +27,6 @@ public final class DownloadAdmission {
     private final SnapshotMemory memory;
     private final SnapshotOwner replica;
     private RaftOptions options;
-    private final BooleanSupplier isTransferring;
-    private final ObjLongConsumer<Runnable> timer;
 
     private @Nullable Reservation reservation;
 
@@ -56,21 +52,10 @@ public final class DownloadAdmission {
         }
     }
 
-    /**
-     * @param isTransferring whether the core has a partial file and a source for the rest
-     * @param timer runs a task after a delay in nanoseconds
-     */
-    public DownloadAdmission(
-            SnapshotMemory memory,
-            SnapshotOwner replica,
-            RaftOptions options,
-            BooleanSupplier isTransferring,
-            ObjLongConsumer<Runnable> timer) {
+    public DownloadAdmission(SnapshotMemory memory, SnapshotOwner replica, RaftOptions options) {
         this.memory = memory;
         this.replica = replica;
         this.options = options;
-        this.isTransferring = isTransferring;
-        this.timer = timer;
     }
 
     /** Returns whether a request may be sent now. If not, the replica waits for its turn. */
@@ -125,7 +110,7 @@ public final class DownloadAdmission {
     }
 
     void releaseIfEnded() {
-        if (!storing && !isTransferring.getAsBoolean()) {
+        if (!storing && !replica.isDownloading()) {
             release();
         }
     }
@@ -182,7 +167,7 @@ public final class DownloadAdmission {
     }
 
     private void checkLater(Reservation held) {
-        timer.accept(
+        replica.runAfter(
                 () -> {
                     if (reservation == held) {
                         replica.post(() -> check(held));

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.DiskFullException;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NotDone;
+import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import dev.lockstep.raft.runtime.admin.Waiter;
@@ -43,7 +44,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private final Executor writeLoop;
     private final EventLoop receiveLoop;
     private final EventLoop readLoop;
-    private final DownloadAdmission download;
+    private RaftOptions options;
     private final RaftListener listener;
     private @Nullable Helpers helpers;
     private long newest;
@@ -60,7 +61,7 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
             Applier applier,
             SnapshotStore store,
             SnapshotMemory memory,
-            DownloadAdmission download,
+            RaftOptions options,
             Executor writeLoop,
             EventLoop receiveLoop,
             EventLoop readLoop,
@@ -74,12 +75,13 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
         this.writeLoop = writeLoop;
         this.receiveLoop = receiveLoop;
         this.readLoop = readLoop;
-        this.download = download;
+        this.options = options;
         this.listener = listener;
     }
 
     /** Serves transfers and requests. Most replicas see neither, so it is created on first use. */
     private record Helpers(
+            DownloadAdmission download,
             ChunkTransfer chunks,
             ChunkInflater inflater,
             ChunkReader reader,
@@ -89,8 +91,10 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     private Helpers helpers() {
         if (helpers == null) {
             Executor receiving = receiveLoop::execute;
+            DownloadAdmission download = new DownloadAdmission(memory, replica, options);
             helpers =
                     new Helpers(
+                            download,
                             new ChunkTransfer(group, replica, log, store, receiving, download),
                             new ChunkInflater(group, replica, log, memory, receiving, download),
                             new ChunkReader(
@@ -343,6 +347,17 @@ public final class ReplicaSnapshots implements SnapshotTask.Runner {
     }
 
     // ---- transferring ----
+
+    public DownloadAdmission download() {
+        return helpers().download;
+    }
+
+    public void changeOptions(RaftOptions next) {
+        options = next;
+        if (helpers != null) {
+            helpers.download.changeOptions(next);
+        }
+    }
 
     /** Returns the recipient of incoming chunks. */
     public ChunkInflater inflater() {

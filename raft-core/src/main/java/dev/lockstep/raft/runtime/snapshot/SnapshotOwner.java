@@ -14,6 +14,12 @@ public interface SnapshotOwner {
     /** Delivers an event to the core. */
     void step(Event event);
 
+    /** Runs the task on the core loop after a delay. */
+    void runAfter(Runnable task, long nanos);
+
+    /** Returns whether the core has a partial snapshot file and a source for the rest. */
+    boolean isDownloading();
+
     /** Halts the replica. */
     void fail(Fault fault);
 

@@ -10,33 +10,37 @@ class ApplyHandoffTest {
     private static final long START_NANOS = 10 * INTERVAL_NANOS;
 
     private int starts;
-    private final ApplyHandoff handoff = new ApplyHandoff(() -> starts++);
+    private final ApplyHandoff handoff = new ApplyHandoff();
+
+    private void endOfTurn(long queued, long awaited, boolean expectsMore, long nowNanos) {
+        starts += handoff.endOfTurn(queued, awaited, expectsMore, nowNanos) ? 1 : 0;
+    }
 
     @BeforeEach
     void startFirstBatchAndQueueSecond() {
-        handoff.endOfTurn(1, 0, true, START_NANOS);
-        handoff.endOfTurn(2, 0, true, START_NANOS + 1);
+        endOfTurn(1, 0, true, START_NANOS);
+        endOfTurn(2, 0, true, START_NANOS + 1);
         assertThat(starts).isEqualTo(1);
     }
 
     @Test
     void queuedBatchesStartTogetherAfterTheInterval() {
-        handoff.endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS - 1);
+        endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS - 1);
         assertThat(starts).isEqualTo(1);
-        handoff.endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS);
-        handoff.endOfTurn(3, 0, true, START_NANOS + 2 * INTERVAL_NANOS);
+        endOfTurn(3, 0, true, START_NANOS + INTERVAL_NANOS);
+        endOfTurn(3, 0, true, START_NANOS + 2 * INTERVAL_NANOS);
         assertThat(starts).isEqualTo(2);
     }
 
     @Test
     void awaitedBatchStartsAtOnce() {
-        handoff.endOfTurn(2, 2, true, START_NANOS + 2);
+        endOfTurn(2, 2, true, START_NANOS + 2);
         assertThat(starts).isEqualTo(2);
     }
 
     @Test
     void lastBatchOfABurstStartsAtOnce() {
-        handoff.endOfTurn(3, 0, false, START_NANOS + 2);
+        endOfTurn(3, 0, false, START_NANOS + 2);
         assertThat(starts).isEqualTo(2);
     }
 }

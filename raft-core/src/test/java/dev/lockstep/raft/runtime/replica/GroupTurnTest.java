@@ -51,8 +51,8 @@ class GroupTurnTest {
 
     @Test
     void deferredTaskRunsFirstInTheNextTurn() {
-        first.post(() -> done.add("not awaited"), false);
-        first.post(() -> done.add("nor this"), false);
+        postUnawaited(first, () -> done.add("not awaited"));
+        postUnawaited(first, () -> done.add("nor this"));
         loop.runAll();
         assertThat(done).isEmpty();
         second.post(() -> done.add("of another group"));
@@ -137,5 +137,20 @@ class GroupTurnTest {
         now.set(137);
         loop.runAll();
         assertThat(waits).containsExactly(7L);
+    }
+
+    private static void postUnawaited(GroupTurn turn, Runnable work) {
+        turn.submit(
+                new GroupTurn.Task(turn) {
+                    @Override
+                    boolean isAwaited() {
+                        return false;
+                    }
+
+                    @Override
+                    void perform() {
+                        work.run();
+                    }
+                });
     }
 }
