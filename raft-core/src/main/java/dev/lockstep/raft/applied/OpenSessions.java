@@ -1,7 +1,8 @@
 package dev.lockstep.raft.applied;
 
-import java.util.HashMap;
+import java.util.Collections;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -9,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * while there is a session.
  */
 final class OpenSessions {
-    private Map<Long, Session> byIndex = Map.of();
+    private Map<Long, Session> byIndex = Collections.emptySortedMap();
 
     /** The latest session for each nonce, to deduplicate open requests. */
-    private Map<Long, Session> byNonce = Map.of();
+    private Map<Long, Session> byNonce = Collections.emptySortedMap();
 
     private @Nullable Session oldest;
     private @Nullable Session newest;
@@ -40,8 +41,8 @@ final class OpenSessions {
 
     void add(Session session) {
         if (oldest == null) {
-            byIndex = new HashMap<>();
-            byNonce = new HashMap<>();
+            byIndex = new TreeMap<>();
+            byNonce = new TreeMap<>();
         }
         Session replaced = byIndex.put(session.id.index(), session);
         if (replaced != null) {
@@ -67,8 +68,8 @@ final class OpenSessions {
         byIndex.remove(session.id.index());
         byNonce.remove(session.id.nonce(), session);
         if (oldest == null) {
-            byIndex = Map.of();
-            byNonce = Map.of();
+            byIndex = Collections.emptySortedMap();
+            byNonce = Collections.emptySortedMap();
         }
     }
 
