@@ -43,10 +43,7 @@ public final class AppliedState {
      * @return the response for the proposer, or {@code null} for kinds that clients do not propose
      */
     public @Nullable Payload apply(Entry entry, UnaryOperator<Payload> machine) {
-        assert entry.index() > index : entry + " applied after " + index;
-        log.fold(entry);
-        index = entry.index();
-        sessions.pass(entry.timestampMillis());
+        advanceTo(entry);
         return switch (entry.kind()) {
             case COMMAND -> machine.apply(entry.payload());
             case SESSION_COMMAND -> sessions.apply(entry, machine);
@@ -55,6 +52,14 @@ public final class AppliedState {
             case NO_OP, CONFIGURATION, COMPARE_STATE -> null;
             case POSITION -> throw new IllegalStateException(entry + " has no payload to apply");
         };
+    }
+
+    /** Records the next entry without running it. The caller runs a plain command itself. */
+    public void advanceTo(Entry entry) {
+        assert entry.index() > index : entry + " applied after " + index;
+        log.fold(entry);
+        index = entry.index();
+        sessions.pass(entry.timestampMillis());
     }
 
     /** Returns the index of the last applied entry. */

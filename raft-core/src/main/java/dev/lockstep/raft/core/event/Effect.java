@@ -112,8 +112,17 @@ public sealed interface Effect {
         }
     }
 
-    /** Reports where the leader appended a proposal. The entry may still be overwritten. */
-    record Admitted(Ticket ticket, LogPosition at) implements Effect {
+    /**
+     * Reports where the leader appended proposals. The entries may still be overwritten.
+     *
+     * @param at the position of the first; the others follow it in the same term
+     * @param count 1, unless the ticket is {@link Ticket#IN_ORDER}
+     */
+    record Admitted(Ticket ticket, LogPosition at, int count) implements Effect {
+        public Admitted(Ticket ticket, LogPosition at) {
+            this(ticket, at, 1);
+        }
+
         @Override
         public void runOn(Runner runner) {
             runner.admitted(this);

@@ -10,6 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param id the number that its origin assigned
  */
 public record Ticket(@Nullable ReplicaId origin, long id) {
+    /**
+     * Stands for every local proposal of a host that matches effects to proposals by their order.
+     * Consecutive admissions with this instance are reported in one {@link Effect.Admitted}.
+     */
+    public static final Ticket IN_ORDER = new Ticket(null, 0);
+
     public static Ticket local(long id) {
         return new Ticket(null, id);
     }

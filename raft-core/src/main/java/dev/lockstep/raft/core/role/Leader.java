@@ -471,7 +471,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             state.outbox.add(new Effect.Refused(ticket, Effect.Refused.Reason.OVERLOADED));
             return;
         }
-        state.outbox.add(new Effect.Admitted(ticket, append(kind, payload).position()));
+        state.outbox.admitted(ticket, append(kind, payload));
     }
 
     private boolean isOverloadedBy(long weight) {

@@ -2,8 +2,10 @@ package dev.lockstep.raft.core.state;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.SnapshotTask;
+import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.Resignation;
+import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.ReplicaId;
@@ -40,6 +42,9 @@ public final class Outbox {
 
     private int count;
 
+    /** The admissions that continue the last effect, and are not yet included in its count. */
+    private int furtherAdmitted;
+
     private boolean halted;
 
     public Outbox(TermState terms) {
@@ -59,7 +64,33 @@ public final class Outbox {
         }
     }
 
+    /** Reports an appended proposal, as part of the last effect if it continues that. */
+    @SuppressWarnings("ReferenceEquality") // an equal ticket identifies a single proposal
+    public void admitted(Ticket ticket, Entry entry) {
+        if (ticket == Ticket.IN_ORDER
+                && effects != null
+                && count > 0
+                && effects[count - 1] instanceof Effect.Admitted run
+                && run.ticket() == ticket
+                && run.at().term() == entry.term()
+                && run.at().index() + run.count() + furtherAdmitted == entry.index()) {
+            furtherAdmitted++;
+        } else {
+            add(new Effect.Admitted(ticket, entry.position()));
+        }
+    }
+
+    private void countAdmitted() {
+        if (furtherAdmitted > 0 && effects != null) {
+            Effect.Admitted run = (Effect.Admitted) effects[count - 1];
+            effects[count - 1] =
+                    new Effect.Admitted(run.ticket(), run.at(), run.count() + furtherAdmitted);
+        }
+        furtherAdmitted = 0;
+    }
+
     private void insert(int at, Effect effect) {
+        countAdmitted();
         Effect[] all = effects;
         if (all == null || count == all.length) {
             all = all == null ? new Effect[FIRST_CAPACITY] : Arrays.copyOf(all, 2 * count);
@@ -116,6 +147,7 @@ public final class Outbox {
      * Drops the messages that wait for a write that storage rejected. Raft tolerates their loss.
      */
     public void dropDurableSends() {
+        countAdmitted();
         Effect[] all = effects;
         int before = count;
         effects = null;
@@ -142,6 +174,7 @@ public final class Outbox {
 
     /** No effect runs twice, even if the runner throws, and none runs after a halt discarded it. */
     private void runPending(Effect.Runner runner) {
+        countAdmitted();
         Effect[] draining = effects;
         int end = count;
         if (draining == null || end == 0) {

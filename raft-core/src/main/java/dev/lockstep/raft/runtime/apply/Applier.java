@@ -425,15 +425,28 @@ public final class Applier {
             return durable.replayResult(entry);
         }
         machineRan = true;
-        Payload answer =
-                orEmpty(
-                        collector.apply(
-                                machine,
-                                new Command(entry.position(), entry.timestampMillis(), command)));
+        Payload answer = orEmpty(collector.apply(machine, commandOf(entry, command)));
         if (durable != null) {
             durable.recordResult(entry, answer);
         }
         return answer;
+    }
+
+    /**
+     * Runs a command whose result is not needed, as on a follower. The result does not leave this
+     * method, so the JIT compiler can omit its allocation.
+     */
+    private void runAndDiscard(Entry entry) {
+        machineRan = true;
+        int size = orEmpty(collector.apply(machine, commandOf(entry, entry.payload()))).size();
+        load.resultSize().record(size);
+    }
+
+    private static Command commandOf(Entry entry, Payload payload) {
+        // Java 17's escape analysis removes both objects only if the inner one is created first.
+        LogPosition position = entry.position();
+        long timestampMillis = entry.timestampMillis();
+        return new Command(position, timestampMillis, payload);
     }
 
     /**
@@ -469,7 +482,13 @@ public final class Applier {
             if (durable != null) {
                 durable.clearObsolete();
             }
-            result = state.apply(entry, machineAtCurrent);
+            if (proposal == null && durable == null && entry.kind() == EntryKind.COMMAND) {
+                state.advanceTo(entry);
+                runAndDiscard(entry);
+                result = null;
+            } else {
+                result = state.apply(entry, machineAtCurrent);
+            }
             // A durable state that is already past this entry cannot supply its hash.
             if (entry.kind() == EntryKind.COMPARE_STATE
                     && (durable == null || !durable.holds(entry.index()))) {

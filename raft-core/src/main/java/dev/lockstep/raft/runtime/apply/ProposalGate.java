@@ -396,8 +396,7 @@ public final class ProposalGate {
     }
 
     private void propose(Proposal proposal) {
-        Event event =
-                new Event.Propose(Ticket.local(proposal.id()), proposal.kind, proposal.payload());
+        Event event = new Event.Propose(Ticket.IN_ORDER, proposal.kind, proposal.payload());
         if (core.role() != Role.LEADER) {
             step.accept(event);
             return;

@@ -6,12 +6,26 @@ import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.RaftMetrics;
 
 /** Records the latency and outcome of one local proposal. Thread-safe. */
-public record ProposalMeter(GroupId group, Clock clock, RaftMetrics metrics, long proposedNanos) {
-    public long now() {
-        return clock.nanoTime();
+public final class ProposalMeter {
+    private final GroupId group;
+    private final Clock clock;
+    private final RaftMetrics metrics;
+    private final long proposedNanos;
+    private volatile long answeredNanos;
+
+    public ProposalMeter(GroupId group, Clock clock, RaftMetrics metrics, long proposedNanos) {
+        this.group = group;
+        this.clock = clock;
+        this.metrics = metrics;
+        this.proposedNanos = proposedNanos;
     }
 
-    public void completed(long answeredNanos) {
+    /** Records that the result is known, and has yet to be delivered. */
+    public void answered() {
+        answeredNanos = clock.nanoTime();
+    }
+
+    public void completed() {
         long now = clock.nanoTime();
         metrics.completed(group, now - answeredNanos, now - proposedNanos);
     }

@@ -6,6 +6,7 @@ import dev.lockstep.raft.core.event.SnapshotTask;
 import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.model.Configuration;
 import dev.lockstep.raft.model.Fault;
+import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.log.FaultRecorder;
@@ -74,11 +75,14 @@ final class ReplicaEffects implements Effect.Runner {
     @Override
     public void admitted(Effect.Admitted effect) {
         if (replica.meter != null) {
-            replica.meter.admitted(effect.at(), replica.drainNanos());
+            for (int i = 0; i < effect.count(); i++) {
+                LogPosition at = new LogPosition(effect.at().term(), effect.at().index() + i);
+                replica.meter.admitted(at, replica.drainNanos());
+            }
         }
         ReplicaId origin = effect.ticket().origin();
         if (origin == null) {
-            replica.proposals.admitted(effect.at());
+            replica.proposals.admitted(effect.at(), effect.count());
         } else {
             replica.proposals.admittedFor(
                     replica.replies.to(origin, effect.ticket().id()), effect.at());

@@ -49,7 +49,7 @@ final class ForwardedProposals {
     void add(ReplicaId leader, Proposal proposal, long nowNanos) {
         Attempt sent = new Attempt(leader, term, proposal);
         awaited.add(sent);
-        if (proposal.retryable) {
+        if (proposal.isRetryable()) {
             int doublings = Math.min(proposal.earlierIds().size(), MAX_DOUBLINGS);
             sent.unqueuedNanos = nowNanos + (timeoutNanos << doublings);
             unqueuedNanos = Math.min(unqueuedNanos, sent.unqueuedNanos);
@@ -147,13 +147,13 @@ final class ForwardedProposals {
         if (deadlines != null) {
             // A leader that was only briefly out of contact will still reply.
             deadlines.removeIf(
-                    each -> !each.sent().proposal.retryable && each.sent().isFor(leader, now));
+                    each -> !each.sent().proposal.isRetryable() && each.sent().isFor(leader, now));
         }
         for (Attempt sent : awaited.toList()) {
             if (sent.isFor(leader, now)) {
                 continue;
             }
-            if (sent.proposal.retryable) {
+            if (sent.proposal.isRetryable()) {
                 awaited.remove(sent.id);
                 again.accept(sent.proposal);
             } else {

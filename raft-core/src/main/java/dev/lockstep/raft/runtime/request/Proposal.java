@@ -42,9 +42,6 @@ public final class Proposal {
     /** Whether it may have been forwarded or appended. If so, a timeout has an unknown outcome. */
     boolean exposed;
 
-    /** Whether a session deduplicates it, so that it can safely be appended again. */
-    final boolean retryable;
-
     /** Whether an earlier attempt has an unknown outcome. If so, it cannot fail as not done. */
     boolean retried;
 
@@ -53,8 +50,10 @@ public final class Proposal {
     /** Null if it belongs to no stream. */
     @Nullable Place place;
 
-    /** Where the latest attempt was appended, if this replica appended it as the leader. */
-    LogPosition admittedAt = LogPosition.ZERO;
+    /** The first of the proposals that this replica appended together with the latest attempt. */
+    private LogPosition runStart = LogPosition.ZERO;
+
+    private int runOffset;
 
     /** Whether it was kept from the core, and shares the rejection of an earlier proposal. */
     boolean heldBack;
@@ -85,7 +84,6 @@ public final class Proposal {
             long id, EntryKind kind, Payload payload, Completion completion, long deadlineNanos) {
         this.id = id;
         this.kind = kind;
-        this.retryable = kind != EntryKind.COMMAND;
         this.payload = payload;
         this.weightBytes = Entry.OVERHEAD_BYTES + payload.size();
         this.completion = completion;
@@ -131,6 +129,29 @@ public final class Proposal {
     public Proposal relayed(long stream, long position, long after) {
         place = stream == 0 ? null : new Place(stream, position, after, true);
         return this;
+    }
+
+    /** Returns whether a session deduplicates it, so that it can safely be appended again. */
+    boolean isRetryable() {
+        return kind != EntryKind.COMMAND;
+    }
+
+    /** Records that this replica appended it {@code offset} entries after a position. */
+    void admitted(LogPosition first, int offset) {
+        runStart = first;
+        runOffset = offset;
+    }
+
+    long admittedTerm() {
+        return runStart.term();
+    }
+
+    long admittedIndex() {
+        return runStart.index() + runOffset;
+    }
+
+    LogPosition admittedAt() {
+        return new LogPosition(admittedTerm(), admittedIndex());
     }
 
     boolean isRelayed() {

@@ -28,7 +28,6 @@ public class ProposalCall<T> extends PendingCall<T> implements Completion, Runna
     private @Nullable Payload result;
 
     private long index;
-    private long answeredNanos;
 
     /** Creates a call. The meter is null if the proposal is not measured. */
     public ProposalCall(Group group, ClientFuture.Mapper<T> mapper, @Nullable ProposalMeter meter) {
@@ -61,7 +60,7 @@ public class ProposalCall<T> extends PendingCall<T> implements Completion, Runna
             return;
         }
         if (meter != null) {
-            answeredNanos = meter.now();
+            meter.answered();
         }
         this.index = index;
         this.result = result;
@@ -80,7 +79,7 @@ public class ProposalCall<T> extends PendingCall<T> implements Completion, Runna
         boolean completed = complete(future(), mapper.of(index, answer), answer.size());
         result = null;
         if (completed && meter != null) {
-            meter.completed(answeredNanos);
+            meter.completed();
         }
     }
 

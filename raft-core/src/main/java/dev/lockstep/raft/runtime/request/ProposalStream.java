@@ -20,7 +20,7 @@ final class ProposalStream {
         }
         proposal.place = place;
         proposal.predecessor = last;
-        if (proposal.retryable) {
+        if (proposal.isRetryable()) {
             if (last != null) {
                 last.successor = proposal;
             }

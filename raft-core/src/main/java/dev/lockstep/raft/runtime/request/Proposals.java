@@ -324,7 +324,7 @@ public final class Proposals {
             }
         }
         for (Proposal proposal : sorted) {
-            if (proposal.retryable || proposal.sequence > latest) {
+            if (proposal.isRetryable() || proposal.sequence > latest) {
                 waiting.addLast(proposal);
             } else {
                 finish(proposal, overtaken());
@@ -405,15 +405,22 @@ public final class Proposals {
         }
     }
 
-    public void admitted(LogPosition at) {
+    /** Records that the next offered proposals were appended consecutively from a position. */
+    public void admitted(LogPosition first, int count) {
+        for (int offset = 0; offset < count; offset++) {
+            admitNext(first, offset);
+        }
+    }
+
+    private void admitNext(LogPosition first, int offset) {
         Proposal proposal = offered.removeFirst();
         proposal.exposed = true;
         order.mayBeAppended(proposal);
-        if (!proposal.retryable) {
+        if (!proposal.isRetryable()) {
             proposal.forgetPayload(); // the log has it now
         }
         proposal.completion.routed(PendingCall.Route.CORE_APPLY);
-        proposal.admittedAt = at;
+        proposal.admitted(first, offset);
         admitted.addLast(proposal);
         refuseHeldBack();
     }
@@ -422,7 +429,7 @@ public final class Proposals {
     public void admittedFor(Completion completion, LogPosition at) {
         allocateQueues();
         Proposal proposal = new Proposal(0, Payload.EMPTY, completion, Long.MAX_VALUE);
-        proposal.admittedAt = at;
+        proposal.admitted(at, 0);
         admitted.addLast(proposal);
     }
 
@@ -595,7 +602,8 @@ public final class Proposals {
                 missing = ProposalStream.predecessor(missing)) {
             retryAfterUnknown(missing);
         }
-        proposal.exposed = proposal.retryable; // the leader may accept a duplicate of the attempt
+        proposal.exposed =
+                proposal.isRetryable(); // the leader may accept a duplicate of the attempt
         requeue(proposal);
     }
 
@@ -609,7 +617,8 @@ public final class Proposals {
         }
         order.mayBeAppended(proposal);
         long oldest = Objects.requireNonNullElse(unfinished.oldest(), proposal).sequence;
-        if (!proposal.retryable && !order.trySucceed(proposal.sequence, reply.index(), oldest)) {
+        if (!proposal.isRetryable()
+                && !order.trySucceed(proposal.sequence, reply.index(), oldest)) {
             finish(
                     proposal,
                     new OutcomeUnknown(
@@ -679,9 +688,9 @@ public final class Proposals {
         @Nullable Proposal[] found = new Proposal[entries.size()];
         for (int i = 0; i < found.length && !admitted.isEmpty(); i++) {
             Entry entry = entries.get(i);
-            if (admitted.peekFirst().admittedAt.index() == entry.index()) {
+            if (admitted.peekFirst().admittedIndex() == entry.index()) {
                 Proposal next = admitted.removeFirst();
-                if (next.admittedAt.term() == entry.term()) {
+                if (next.admittedTerm() == entry.term()) {
                     found[i] = next;
                     stream.remove(next);
                     next.completion.routed(PendingCall.Route.APPLY);
@@ -691,7 +700,7 @@ public final class Proposals {
                             new NotDone(
                                     NotDone.Reason.OVERWRITTEN,
                                     "the command was appended at "
-                                            + next.admittedAt
+                                            + next.admittedAt()
                                             + ", and the next leader committed another in its"
                                             + " place; nothing was done"));
                 }
@@ -715,13 +724,13 @@ public final class Proposals {
      * its result in the restored session.
      */
     public void coveredBySnapshot(long index) {
-        while (!admitted.isEmpty() && admitted.peekFirst().admittedAt.index() <= index) {
+        while (!admitted.isEmpty() && admitted.peekFirst().admittedIndex() <= index) {
             Proposal passed = admitted.removeFirst();
             unknown(
                     passed,
                     new OutcomeUnknown(
                             "the command was appended at "
-                                    + passed.admittedAt
+                                    + passed.admittedAt()
                                     + ", and this replica installed a snapshot that covers that"
                                     + " index; it may have taken effect"));
         }
@@ -729,9 +738,9 @@ public final class Proposals {
 
     /** Handles lost leadership. Proposals after the commit index may or may not be committed. */
     public void leadershipLost(long commitIndex) {
-        while (!admitted.isEmpty() && admitted.peekLast().admittedAt.index() > commitIndex) {
+        while (!admitted.isEmpty() && admitted.peekLast().admittedIndex() > commitIndex) {
             Proposal lost = admitted.removeLast();
-            unknown(lost, leadershipEnded(lost.admittedAt));
+            unknown(lost, leadershipEnded(lost.admittedAt()));
         }
     }
 
@@ -812,7 +821,7 @@ public final class Proposals {
 
     /** Handles an attempt that had no effect. A session's proposal is retried; any other fails. */
     private void notDone(Proposal proposal, NotDone cause) {
-        if (proposal.retried || proposal.retryable) {
+        if (proposal.retried || proposal.isRetryable()) {
             retryAfterNotDone(proposal);
         } else {
             finish(proposal, cause);
@@ -856,7 +865,7 @@ public final class Proposals {
     }
 
     private void unknown(Proposal proposal, OutcomeUnknown cause) {
-        if (proposal.retryable) {
+        if (proposal.isRetryable()) {
             retryAfterUnknown(proposal);
         } else {
             finish(proposal, cause);

@@ -227,9 +227,9 @@ class ProposalsTest {
         add(2, 100);
         add(3, 100);
         offer();
-        proposals.admitted(at(5, 10));
+        proposals.admitted(at(5, 10), 1);
         proposals.refused(Effect.Refused.Reason.OVERLOADED, 0);
-        proposals.admitted(at(5, 11));
+        proposals.admitted(at(5, 11), 1);
         assertThat(ends).containsExactly("2 not done OVERLOADED");
         Proposal[] found = proposals.takeFor(List.of(command(5, 10), command(5, 11)));
         assertThat(found).extracting(p -> p.id).containsExactly(1L, 3L);
@@ -239,7 +239,7 @@ class ProposalsTest {
     void proposalOutsideTheBatchIsNotMatched() {
         add(1, 100);
         offer();
-        proposals.admitted(at(5, 12));
+        proposals.admitted(at(5, 12), 1);
         assertThat(proposals.takeFor(List.of(command(5, 10), command(5, 11))))
                 .containsExactly(null, null);
         assertThat(proposals.takeFor(List.of(command(5, 12)))[0].id).isEqualTo(1);
@@ -249,7 +249,7 @@ class ProposalsTest {
     void anAppliedProposalIsFinishedAndItsBytesAreFree() {
         Proposal proposal = add(1, 100);
         offer();
-        proposals.admitted(at(5, 10));
+        proposals.admitted(at(5, 10), 1);
         Proposal[] found = proposals.takeFor(List.of(command(5, 10)));
         assertThat(pendingBytes.get()).isEqualTo(proposal.weightBytes());
         proposals.finished(found);
@@ -289,7 +289,7 @@ class ProposalsTest {
     void atTheDeadlineOneThatWasAdmittedIsUnknown() {
         add(1, 100);
         offer();
-        proposals.admitted(at(5, 10));
+        proposals.admitted(at(5, 10), 1);
         proposals.expire(100, null);
         assertThat(ends).containsExactly("1 unknown");
         proposals.leadershipLost(0);
@@ -481,8 +481,8 @@ class ProposalsTest {
         add(1, 100);
         add(2, 100);
         offer();
-        proposals.admitted(at(5, 10));
-        proposals.admitted(at(5, 11));
+        proposals.admitted(at(5, 10), 1);
+        proposals.admitted(at(5, 11), 1);
         proposals.leadershipLost(10);
         assertThat(ends).containsExactly("2 unknown");
         Proposal[] found = proposals.takeFor(List.of(command(5, 10)));
@@ -493,7 +493,7 @@ class ProposalsTest {
     void anEntryOfAnotherLeaderAtTheSameIndexIsNotTheProposal() {
         Proposal overwritten = add(1, 100);
         offer();
-        proposals.admitted(at(5, 10));
+        proposals.admitted(at(5, 10), 1);
         // One message of the next leader deposed this one, replaced 10 and committed it.
         proposals.leadershipLost(11);
         Proposal[] found = proposals.takeFor(List.of(command(6, 10), command(6, 11)));
@@ -521,8 +521,8 @@ class ProposalsTest {
         add(3, 100);
         add(4, 100);
         offer();
-        proposals.admitted(at(5, 10));
-        proposals.admitted(at(5, 11));
+        proposals.admitted(at(5, 10), 1);
+        proposals.admitted(at(5, 11), 1);
         proposals.forwarded(LEADER, true, 0);
         proposals.refused(Effect.Refused.Reason.NO_LEADER, 0);
         Proposal[] applying = proposals.takeFor(List.of(command(5, 10)));
@@ -549,8 +549,8 @@ class ProposalsTest {
         add(1, 1_000);
         add(2, 1_000);
         offer();
-        proposals.admitted(at(5, 10));
-        proposals.admitted(at(5, 11));
+        proposals.admitted(at(5, 10), 1);
+        proposals.admitted(at(5, 11), 1);
         proposals.coveredBySnapshot(9);
         assertThat(ends).isEmpty();
         proposals.coveredBySnapshot(10);

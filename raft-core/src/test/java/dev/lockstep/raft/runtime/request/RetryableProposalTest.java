@@ -110,7 +110,7 @@ class RetryableProposalTest {
 
     @Test
     void goesOnWhenThisReplicaLosesItsLeadership() {
-        proposals.admitted(new LogPosition(5, 10));
+        proposals.admitted(new LogPosition(5, 10), 1);
         proposals.leadershipLost(9);
         assertThat(ends).containsExactly("again");
         assertThat(proposals.isWaiting()).isTrue();
@@ -122,7 +122,7 @@ class RetryableProposalTest {
     /** Its answer is in the snapshot, with the session; only its place in the log is gone. */
     @Test
     void goesOnWhenASnapshotTakesTheLogsPlace() {
-        proposals.admitted(new LogPosition(5, 10));
+        proposals.admitted(new LogPosition(5, 10), 1);
         proposals.coveredBySnapshot(9);
         assertThat(ends).isEmpty();
         proposals.coveredBySnapshot(10);
@@ -200,7 +200,7 @@ class RetryableProposalTest {
 
     @Test
     void anOverwrittenTryWaitsAgain() {
-        proposals.admitted(new LogPosition(5, 10));
+        proposals.admitted(new LogPosition(5, 10), 1);
         Entry other = new Entry(6, 10, EntryKind.COMMAND, 0, Payload.EMPTY);
         assertThat(proposals.takeFor(List.of(other))).containsExactly((Proposal) null);
         assertThat(ends).isEmpty();
