@@ -5,7 +5,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 
 /**
  * Encodes the payload of {@link EntryKind#CONFIGURATION} entries. The encoding is used on disk, on
@@ -90,9 +89,9 @@ public final class MembershipFormat {
             byte[] name = new byte[bytes.get() & 0xff];
             bytes.get(name);
             replicas.add(
-                    new ReplicaId(
+                    ReplicaId.of(
                             NodeId.of(new String(name, StandardCharsets.US_ASCII)),
-                            new UUID(bytes.getLong(), bytes.getLong())));
+                            bytes.getLong(), bytes.getLong()));
         }
         return replicas;
     }

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.model;
 
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies one group's replica on one host. The incarnation is generated when the replica is
@@ -17,6 +18,38 @@ import java.util.UUID;
 public record ReplicaId(NodeId node, UUID incarnation) implements Comparable<ReplicaId> {
     /** The UUID version of a witness's incarnation. */
     public static final int WITNESS_VERSION = 8;
+
+    /**
+     * Recent IDs by hash, two per bucket, so that memberships, votes and messages share them and
+     * compare by identity. A race or an eviction only costs a duplicate.
+     */
+    private static final @Nullable ReplicaId[] RECENT = new ReplicaId[1 << 14];
+
+    /**
+     * Returns the ID whose incarnation has the given halves, reusing a recent instance if possible.
+     * Thread-safe.
+     */
+    public static ReplicaId of(NodeId node, long mostSignificantBits, long leastSignificantBits) {
+        int slot = Long.hashCode(mostSignificantBits ^ leastSignificantBits) & (RECENT.length - 2);
+        ReplicaId newer = RECENT[slot];
+        if (newer != null && newer.matches(node, mostSignificantBits, leastSignificantBits)) {
+            return newer;
+        }
+        ReplicaId older = RECENT[slot + 1];
+        if (older != null && older.matches(node, mostSignificantBits, leastSignificantBits)) {
+            return older;
+        }
+        ReplicaId id = new ReplicaId(node, new UUID(mostSignificantBits, leastSignificantBits));
+        RECENT[slot + 1] = newer;
+        RECENT[slot] = id;
+        return id;
+    }
+
+    private boolean matches(NodeId otherNode, long high, long low) {
+        return incarnation.getMostSignificantBits() == high
+                && incarnation.getLeastSignificantBits() == low
+                && node.equals(otherNode);
+    }
 
     /**
      * Returns whether this is a witness, which votes and stores log positions but no commands or

@@ -5,31 +5,32 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.spi.RaftListener;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The listeners that were added to one open group. A listener becomes active on the core loop,
  * between two events, so that it learns of a current leadership exactly once.
  */
-public final class GroupListeners {
+public final class GroupListeners implements Iterable<RaftListener> {
     private final GroupId group;
     private final Executor coreLoop;
     private List<RaftListener> pending = Collections.emptyList();
-    private final List<RaftListener> active = new CopyOnWriteArrayList<>();
-    private final CurrentState state = new CurrentState();
 
-    /** The lock under which the host calls all of its listeners. Confined to the core loop. */
-    private Object hostLock = new Object();
+    /** Immutable. Replaced under this object's lock. */
+    private volatile List<RaftListener> active = List.of();
 
-    /** Records the events that a late listener must still receive. Confined to the core loop. */
-    private static final class CurrentState implements RaftListener {
-        long leadingTerm;
-        @Nullable Fault haltedBy;
+    // Confined to the core loop.
+    private @Nullable RaftListener host;
+    private long leadingTerm;
+    private @Nullable Fault haltedBy;
 
+    /** Records the events that a late listener must still receive. */
+    private final class StateRecorder implements RaftListener {
         @Override
         public void leadershipTaken(GroupId group, long term) {
             leadingTerm = term;
@@ -55,9 +56,24 @@ public final class GroupListeners {
      * Returns a listener that notifies the host's listener and then these. Called on the core loop.
      */
     public RaftListener after(RaftListener host) {
-        hostLock = host instanceof GuardedListener guarded ? guarded.lock() : host;
-        return new GuardedListener(
-                List.of(host, state, new GuardedListener(active, hostLock)), hostLock);
+        this.host = host;
+        return new GuardedListener(this, lock());
+    }
+
+    /** Returns the lock under which the host calls all of its listeners. */
+    private Object lock() {
+        RaftListener current = Objects.requireNonNull(host);
+        return current instanceof GuardedListener guarded ? guarded.lock() : current;
+    }
+
+    /** Returns the receivers of one event, in order. An idle group retains no such list. */
+    @Override
+    public Iterator<RaftListener> iterator() {
+        List<RaftListener> receivers = new ArrayList<>(2 + active.size());
+        receivers.add(Objects.requireNonNull(host));
+        receivers.add(new StateRecorder());
+        receivers.addAll(active);
+        return receivers.iterator();
     }
 
     /** Adds a listener unless it is present. Thread-safe. */
@@ -78,7 +94,7 @@ public final class GroupListeners {
     /** Removes a listener if it is present. Thread-safe. */
     public synchronized void remove(RaftListener listener) {
         pending.remove(listener);
-        active.remove(listener);
+        active = active.stream().filter(each -> !each.equals(listener)).toList();
     }
 
     private void activate(RaftListener listener) {
@@ -86,14 +102,17 @@ public final class GroupListeners {
             if (!pending.remove(listener)) {
                 return;
             }
-            active.add(listener);
+            active = Stream.concat(active.stream(), Stream.of(listener)).toList();
         }
-        RaftListener guarded = new GuardedListener(List.of(listener), hostLock);
-        if (state.leadingTerm != 0) {
-            guarded.leadershipTaken(group, state.leadingTerm);
+        if (host == null) {
+            return; // no event has happened yet
         }
-        if (state.haltedBy != null) {
-            guarded.halted(group, state.haltedBy);
+        RaftListener guarded = new GuardedListener(List.of(listener), lock());
+        if (leadingTerm != 0) {
+            guarded.leadershipTaken(group, leadingTerm);
+        }
+        if (haltedBy != null) {
+            guarded.halted(group, haltedBy);
         }
     }
 }

@@ -10,7 +10,6 @@ import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.Throwables;
 import dev.lockstep.raft.spi.RaftListener;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,7 +17,7 @@ import org.slf4j.Logger;
 /**
  * Serializes calls to a list of listeners, and logs their exceptions instead of propagating them.
  */
-public record GuardedListener(List<RaftListener> listeners, Object lock) implements RaftListener {
+public record GuardedListener(Iterable<RaftListener> listeners, Object lock) implements RaftListener {
     private static final Logger LOG = Loggers.of(GuardedListener.class);
 
     @Override

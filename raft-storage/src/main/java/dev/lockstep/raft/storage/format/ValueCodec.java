@@ -87,6 +87,6 @@ public final class ValueCodec {
     }
 
     private static ReplicaId replica(ByteBuffer from) {
-        return new ReplicaId(NodeId.of(name(from)), uuid(from));
+        return ReplicaId.of(NodeId.of(name(from)), from.getLong(), from.getLong());
     }
 }

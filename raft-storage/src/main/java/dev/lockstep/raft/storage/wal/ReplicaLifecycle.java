@@ -157,7 +157,7 @@ final class ReplicaLifecycle {
         ReplicaLog made =
                 new ReplicaLog(
                         group,
-                        new ReplicaId(identity.node(), incarnation),
+                        ReplicaId.of(identity.node(), incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits()),
                         new EntryIndex(LogPosition.ZERO, replicas.live()));
         made.setResetReason(replicas.resetReason(group.key()));
         guard.change(

@@ -9,7 +9,6 @@ import dev.lockstep.raft.transport.netty.wire.Wire;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes frames. Not thread-safe. */
@@ -19,9 +18,6 @@ public final class FrameDecoder {
     private static final int INCARNATION_LOW_TAG = 3 << 3 | WireFormat.WIRETYPE_FIXED64;
 
     private final MessageFormats formats;
-
-    /** Cached, because a connection carries long runs of messages from one replica. */
-    private ReplicaId lastSender = new ReplicaId(NodeId.of("none"), new UUID(0, 0));
 
     public FrameDecoder(MessageFormats formats) {
         this.formats = formats;
@@ -130,20 +126,10 @@ public final class FrameDecoder {
         if (message == null) {
             throw new UnknownContentException("an envelope with a message of an unknown kind");
         }
-        return new Envelope(group, sender(sender, high, low), message);
+        return new Envelope(group, ReplicaId.of(sender, high, low), message);
     }
 
     private @Nullable MessageFormat<?> format(int tag) {
         return (tag & 7) == WireFormat.WIRETYPE_LENGTH_DELIMITED ? formats.of(tag >>> 3) : null;
-    }
-
-    private ReplicaId sender(NodeId node, long high, long low) {
-        UUID last = lastSender.incarnation();
-        if (last.getMostSignificantBits() != high
-                || last.getLeastSignificantBits() != low
-                || !lastSender.node().equals(node)) {
-            lastSender = new ReplicaId(node, new UUID(high, low));
-        }
-        return lastSender;
     }
 }
