@@ -91,7 +91,8 @@ public final class MembershipFormat {
             replicas.add(
                     ReplicaId.of(
                             NodeId.of(new String(name, StandardCharsets.US_ASCII)),
-                            bytes.getLong(), bytes.getLong()));
+                            bytes.getLong(),
+                            bytes.getLong()));
         }
         return replicas;
     }

@@ -48,6 +48,9 @@ public final class HostGroups {
     /** The configured founders that are not peers. Each is logged once, not once per group. */
     private final Set<NodeId> unknownFounders = ConcurrentHashMap.newKeySet();
 
+    /** The initial voters of the group opened last, which the next group shares if it can. */
+    private volatile List<NodeId> lastVoters = List.of();
+
     private final GroupOptions options;
     private final SplittableRandom random;
     private final Callbacks callbacks;
@@ -192,7 +195,7 @@ public final class HostGroups {
                         nodes);
             }
         }
-        List<NodeId> voters = options.initialVoters(group, founders);
+        List<NodeId> voters = shared(options.initialVoters(group, founders));
         RaftOptions groupOptions = options.of(group);
         GroupHandle handle;
         LoopPlacement.Assignment assignment;
@@ -365,5 +368,14 @@ public final class HostGroups {
             open.remove(handle.group().key(), handle);
         }
         placement.release(handle.group(), handle.lifecycle().idle());
+    }
+
+    private List<NodeId> shared(List<NodeId> voters) {
+        List<NodeId> last = lastVoters;
+        if (!last.equals(voters)) {
+            last = List.copyOf(voters);
+            lastVoters = last;
+        }
+        return last;
     }
 }

@@ -47,7 +47,26 @@ public final class QueryLoops {
     private boolean closed;
 
     /** One group's tasks, and how many of them it may have in flight. */
-    public record Share(GroupTasks tasks, int limit) {}
+    public final class Share {
+        /** Null until used, to keep idle groups small. */
+        private @Nullable GroupTasks tasks;
+
+        private Share() {}
+
+        /** Returns the executor of the group's queries. Thread-safe. */
+        public synchronized GroupTasks tasks() {
+            if (tasks == null) {
+                GroupQueue group = new GroupQueue();
+                tasks = new GroupTasks(task -> execute(group, task));
+            }
+            return tasks;
+        }
+
+        /** Returns how many of the group's queries may run at once. */
+        public int limit() {
+            return loopsPerGroup;
+        }
+    }
 
     private static final class GroupQueue {
         /** Null until the first task. */
@@ -79,8 +98,7 @@ public final class QueryLoops {
     }
 
     Share share() {
-        GroupQueue group = new GroupQueue();
-        return new Share(new GroupTasks(task -> execute(group, task)), loopsPerGroup);
+        return new Share();
     }
 
     private synchronized void execute(GroupQueue group, Runnable work) {

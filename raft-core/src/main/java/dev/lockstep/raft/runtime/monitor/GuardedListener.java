@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 /**
  * Serializes calls to a list of listeners, and logs their exceptions instead of propagating them.
  */
-public record GuardedListener(Iterable<RaftListener> listeners, Object lock) implements RaftListener {
+public record GuardedListener(Iterable<RaftListener> listeners, Object lock)
+        implements RaftListener {
     private static final Logger LOG = Loggers.of(GuardedListener.class);
 
     @Override

@@ -5,9 +5,12 @@ import dev.lockstep.raft.core.event.SnapshotEvent;
 import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.MemberCapabilities;
 import dev.lockstep.raft.model.Payload;
+import dev.lockstep.raft.model.QuotaUse;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.runtime.apply.SessionMemory;
 import dev.lockstep.raft.runtime.logging.Loggers;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Decides when the leader proposes a group's session quota. Confined to the apply thread. */
@@ -35,20 +38,45 @@ public final class SessionQuota {
     private long proposedBytes;
     private long warnedBudgetBytes;
 
-    private SessionQuota(Replica replica, SessionMemory memory) {
+    private SessionQuota(Replica replica, SessionMemory.Share share) {
         this.replica = replica;
-        this.share = memory.newShare(this::check);
+        this.share = share;
     }
 
     /** Bounds a new replica's session results. Called before it receives any event. */
     public static void install(Replica replica, SessionMemory memory) {
-        SessionQuota quota = new SessionQuota(replica, memory);
-        replica.applier.limitSessions(quota.share, quota::requestSnapshot);
-        replica.view.sessionUse(quota.share::use);
+        Trigger trigger = new Trigger(replica, memory);
+        replica.applier.limitSessions(trigger.share, trigger::requestSnapshot);
+        replica.view.sessionUse(trigger);
     }
 
-    private void requestSnapshot() {
-        replica.post(() -> replica.step(new Event.Snapshots(new SnapshotEvent.Wanted())));
+    /** Creates the quota's state at the first check, which a group without sessions never has. */
+    private static final class Trigger implements Runnable, Supplier<QuotaUse> {
+        private final Replica replica;
+        private final SessionMemory.Share share;
+        private @Nullable SessionQuota quota;
+
+        Trigger(Replica replica, SessionMemory memory) {
+            this.replica = replica;
+            this.share = memory.newShare(this);
+        }
+
+        @Override
+        public void run() {
+            if (quota == null) {
+                quota = new SessionQuota(replica, share);
+            }
+            quota.check();
+        }
+
+        @Override
+        public QuotaUse get() {
+            return share.use();
+        }
+
+        void requestSnapshot() {
+            replica.post(() -> replica.step(new Event.Snapshots(new SnapshotEvent.Wanted())));
+        }
     }
 
     private void check() {

@@ -157,7 +157,10 @@ final class ReplicaLifecycle {
         ReplicaLog made =
                 new ReplicaLog(
                         group,
-                        ReplicaId.of(identity.node(), incarnation.getMostSignificantBits(), incarnation.getLeastSignificantBits()),
+                        ReplicaId.of(
+                                identity.node(),
+                                incarnation.getMostSignificantBits(),
+                                incarnation.getLeastSignificantBits()),
                         new EntryIndex(LogPosition.ZERO, replicas.live()));
         made.setResetReason(replicas.resetReason(group.key()));
         guard.change(
