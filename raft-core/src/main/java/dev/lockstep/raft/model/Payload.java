@@ -30,8 +30,11 @@ public final class Payload {
 
     /** Returns a payload with the value as eight big-endian bytes. See {@link #asLong}. */
     public static Payload of(long value) {
-        byte[] bytes = new byte[Long.BYTES];
-        ByteBuffer.wrap(bytes).putLong(value);
+        // A ByteBuffer would keep the JIT compiler from removing the array of an unused result.
+        byte[] bytes = {
+            (byte) (value >> 56), (byte) (value >> 48), (byte) (value >> 40), (byte) (value >> 32),
+            (byte) (value >> 24), (byte) (value >> 16), (byte) (value >> 8), (byte) value
+        };
         return new Payload(bytes, 0, bytes.length);
     }
 

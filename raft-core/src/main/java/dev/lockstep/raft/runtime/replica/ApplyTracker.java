@@ -54,7 +54,7 @@ final class ApplyTracker {
         }
 
         @Override
-        void perform() {
+        public void perform() {
             finished(index);
         }
     }

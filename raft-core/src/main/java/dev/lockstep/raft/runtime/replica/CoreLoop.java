@@ -71,7 +71,7 @@ public final class CoreLoop implements CoreScheduler {
 
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
-    private final TaskLists<GroupTurn.Task> tasks = new TaskLists<>();
+    private final TaskLists<GroupTurn.Work> tasks = new TaskLists<>();
 
     /** The loop of each open replica. All loops of a host share one table. */
     private final GroupTable<CoreLoop> owners;
@@ -256,7 +256,7 @@ public final class CoreLoop implements CoreScheduler {
         return timerBarrier;
     }
 
-    TaskLists<GroupTurn.Task> tasks() {
+    TaskLists<GroupTurn.Work> tasks() {
         return tasks;
     }
 

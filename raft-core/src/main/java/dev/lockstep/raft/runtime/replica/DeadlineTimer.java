@@ -52,7 +52,7 @@ final class DeadlineTimer extends GroupTurn.Task {
     }
 
     @Override
-    void perform() {
+    public void perform() {
         setNanos = Long.MAX_VALUE;
         cancel(); // an earlier deadline may have been set since this wakeup was queued
         replica.step(Event.Wake.INSTANCE);

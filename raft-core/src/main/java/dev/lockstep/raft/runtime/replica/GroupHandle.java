@@ -241,32 +241,53 @@ public final class GroupHandle implements PendingCall.Group {
         }
         ProposalCall<T> call = proposalCall(mapper);
         CompletableFuture<T> future = call.future();
-        Proposal proposal = new Proposal(nextId(), command, call, deadlineNanos());
+        PostedProposal proposal = new PostedProposal(EntryKind.COMMAND, command, call);
         if (stream != ForwardProposal.URGENT_STREAM) {
             proposal.relayed(stream, position, after);
         } else if (validator.isEssential(EntryKind.COMMAND, command)) {
             proposal.relayed(stream, 0, 0);
             call.bypassCallbackExecutor();
         }
-        start(proposal);
+        host.post(proposal);
         return future;
     }
 
-    private void start(Proposal proposal) {
-        lifecycle.submit(
-                lifecycle.new Request(true) {
-                    @Override
-                    void start(Replica open) {
-                        admission.taken(proposal.weightBytes());
-                        open.requests.propose(proposal);
-                    }
+    /** A client's proposal, which is also the task that takes it to the replica. */
+    private final class PostedProposal extends Proposal implements Runnable, GroupTurn.Work {
+        PostedProposal(EntryKind kind, Payload payload, Completion completion) {
+            super(GroupHandle.this.nextId(), kind, payload, completion, deadlineNanos());
+        }
 
-                    @Override
-                    void fail(NotDone cause) {
-                        admission.withdrawn(proposal.weightBytes());
-                        proposal.completion.notDone(cause);
-                    }
-                });
+        @Override
+        public void run() {
+            turn.add(this, true);
+        }
+
+        @Override
+        public void perform() {
+            Replica open = lifecycle.openReplica();
+            if (open != null) {
+                startOn(open);
+                return;
+            }
+            lifecycle.new Request(true) {
+                @Override
+                void start(Replica opened) {
+                    startOn(opened);
+                }
+
+                @Override
+                void fail(NotDone cause) {
+                    admission.withdrawn(weightBytes());
+                    completion.notDone(cause);
+                }
+            }.perform();
+        }
+
+        private void startOn(Replica open) {
+            admission.taken(weightBytes());
+            open.requests.propose(this);
+        }
     }
 
     /**
@@ -323,9 +344,9 @@ public final class GroupHandle implements PendingCall.Group {
             Payload encoded, Completion completion, long stream, long position, long after) {
         NotDone refusal = refusalOfProposal(EntryKind.SESSION_COMMAND, encoded);
         if (refusal == null) {
-            start(
-                    inSession(EntryKind.SESSION_COMMAND, encoded, completion)
-                            .relayed(stream, position, after));
+            PostedProposal proposal = inSession(EntryKind.SESSION_COMMAND, encoded, completion);
+            proposal.relayed(stream, position, after);
+            host.post(proposal);
         } else {
             host.metrics().proposalRefused(group, refusal.reason());
         }
@@ -338,13 +359,12 @@ public final class GroupHandle implements PendingCall.Group {
         if (refusal != null) {
             completion.notDone(refusal);
         } else {
-            start(inSession(kind, payload, completion));
+            host.post(inSession(kind, payload, completion));
         }
     }
 
-    private Proposal inSession(EntryKind kind, Payload payload, Completion completion) {
-        return new Proposal(
-                nextId(), kind, payload, new SessionCompletion(completion, group), deadlineNanos());
+    private PostedProposal inSession(EntryKind kind, Payload payload, Completion completion) {
+        return new PostedProposal(kind, payload, new SessionCompletion(completion, group));
     }
 
     /** Proposes a session expiry, bypassing admission limits. Called on the leader's core loop. */

@@ -61,7 +61,7 @@ public final class GroupLifecycle {
         abstract void fail(NotDone cause);
 
         @Override
-        final void perform() {
+        public final void perform() {
             if (replica != null) {
                 start(replica);
             } else if (queued != null && rejection == null) {
@@ -186,6 +186,11 @@ public final class GroupLifecycle {
                         otherwise.accept(cause);
                     }
                 });
+    }
+
+    /** Returns the replica, or null unless it is open. Called on the core loop. */
+    @Nullable Replica openReplica() {
+        return replica;
     }
 
     /** Runs a request in the group's next turn. Thread-safe. */

@@ -33,14 +33,12 @@ public final class GroupTurn {
     private @Nullable Replica replica;
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
-    abstract static class Task implements Runnable {
+    abstract static class Task implements Runnable, Work {
         private final GroupTurn turn;
 
         Task(GroupTurn turn) {
             this.turn = turn;
         }
-
-        abstract void perform();
 
         /**
          * Returns false if the task can wait for the next turn, which comes at the latest with the
@@ -54,6 +52,11 @@ public final class GroupTurn {
         public final void run() {
             turn.add(this, isAwaited());
         }
+    }
+
+    /** What a turn runs. Classes that cannot extend {@link Task} add themselves to the turn. */
+    interface Work {
+        void perform();
     }
 
     GroupTurn(CoreLoop host, GroupLogger log) {
@@ -88,7 +91,7 @@ public final class GroupTurn {
     private Task wrap(Runnable task) {
         return new Task(this) {
             @Override
-            void perform() {
+            public void perform() {
                 task.run();
             }
         };
@@ -99,7 +102,7 @@ public final class GroupTurn {
      *
      * @param awaited whether to schedule a turn for it
      */
-    void add(Task queued, boolean awaited) {
+    void add(Work queued, boolean awaited) {
         last = host.tasks().append(last, queued);
         if (first == TaskLists.NONE) {
             first = last;
@@ -137,13 +140,13 @@ public final class GroupTurn {
 
     /** Runs the turn. The core loop calls this once each time that it is scheduled. */
     void runTurn() {
-        TaskLists<Task> tasks = host.tasks();
+        TaskLists<Work> tasks = host.tasks();
         runsTasks = true;
         while (first != TaskLists.NONE) {
             int slot = first;
             first = tasks.next(slot);
             last = first == TaskLists.NONE ? first : last;
-            Task queued = tasks.take(slot);
+            Work queued = tasks.take(slot);
             try {
                 queued.perform();
             } catch (Throwable e) {

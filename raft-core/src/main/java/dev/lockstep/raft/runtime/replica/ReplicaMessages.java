@@ -68,7 +68,7 @@ final class ReplicaMessages {
         replica.turn.add(
                 new GroupTurn.Task(replica.turn) {
                     @Override
-                    void perform() {
+                    public void perform() {
                         receive(from, message);
                     }
                 },

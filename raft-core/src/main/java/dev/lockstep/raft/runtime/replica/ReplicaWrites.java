@@ -85,7 +85,7 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
         turn.add(
                 new GroupTurn.Task(turn) {
                     @Override
-                    void perform() {
+                    public void perform() {
                         if (awaited) {
                             sendHeld(number);
                         }

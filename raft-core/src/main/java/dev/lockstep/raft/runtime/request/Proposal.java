@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A proposal in flight, and its node in the {@link ProposalList} list. Its mutable state is
  * confined to the core loop unless noted.
  */
-public final class Proposal {
+public class Proposal {
     private static final AtomicReferenceFieldUpdater<Proposal, PendingBytes> COUNTED_IN =
             AtomicReferenceFieldUpdater.newUpdater(Proposal.class, PendingBytes.class, "countedIn");
 

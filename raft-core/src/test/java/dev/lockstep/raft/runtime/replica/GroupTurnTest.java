@@ -148,7 +148,7 @@ class GroupTurnTest {
                     }
 
                     @Override
-                    void perform() {
+                    public void perform() {
                         work.run();
                     }
                 });
