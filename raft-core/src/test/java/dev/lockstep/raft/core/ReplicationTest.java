@@ -286,6 +286,21 @@ class ReplicationTest {
                 .containsExactly(0L, 1L, 2L, 3L, 4L);
     }
 
+    @Test
+    void consecutiveProposalsInOrderAreAdmittedInOneEffect() {
+        CoreProbe probe = CoreProbe.settledLeader(3, 5);
+        Ticket run = Ticket.IN_ORDER;
+        for (Ticket ticket : List.of(run, run, run, Ticket.local(0), run, run)) {
+            probe.step(new Event.Propose(ticket, Payload.of("x")));
+        }
+        probe.drain();
+        assertThat(probe.effects(Effect.Admitted.class))
+                .containsExactly(
+                        new Effect.Admitted(run, at(5, 2), 3),
+                        new Effect.Admitted(Ticket.local(0), at(5, 5)),
+                        new Effect.Admitted(run, at(5, 6), 2));
+    }
+
     // ---- a leader ----
 
     @Test
