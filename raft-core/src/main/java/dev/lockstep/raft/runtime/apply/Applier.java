@@ -13,6 +13,7 @@ import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
+import dev.lockstep.raft.runtime.request.PendingRead;
 import dev.lockstep.raft.runtime.request.Proposal;
 import dev.lockstep.raft.runtime.request.ResultReceiver;
 import dev.lockstep.raft.runtime.subscription.EventCollector;
@@ -27,7 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,12 +54,14 @@ public final class Applier {
     private final ApplyLoad load;
     private final EventFeed events;
     private final EventCollector collector = new EventCollector();
-    private final LongConsumer applied;
-    private final Consumer<Fault> failed;
-    private final Consumer<StateHash> hashed;
+    private final Listener listener;
     private final Clock clock;
     private final RaftMetrics metrics;
-    private final QueryRunner queries;
+    private final QueryLoops.Share queryThreads;
+
+    /** Null until the first read. */
+    private volatile @Nullable QueryRunner queries;
+
     private AppliedState state = new AppliedState();
     private SessionMemory.@Nullable Share sessionMemory;
     private Runnable requestSnapshot = () -> {};
@@ -85,13 +87,22 @@ public final class Applier {
 
     private long uncommittedResultBytes;
 
+    /** Receives an applier's outcomes on the apply thread. */
+    public interface Listener {
+        /** Receives the last index of each batch. */
+        void applied(long index);
+
+        /** Receives the fault that stops the applier. */
+        void failed(Fault fault);
+
+        /** Receives the state hash at each {@code COMPARE_STATE} entry. */
+        void hashed(StateHash hash);
+    }
+
     /**
-     * Creates an applier. All callbacks run on the apply thread.
+     * Creates an applier.
      *
      * @param durable null unless the state machine is durable
-     * @param applied receives the last index of each batch
-     * @param failed receives the fault that stops the applier
-     * @param hashed receives the state hash at each {@code COMPARE_STATE} entry
      */
     public Applier(
             GroupId group,
@@ -103,9 +114,7 @@ public final class Applier {
             ResultPacer pacer,
             ApplyLoad load,
             EventFeed events,
-            LongConsumer applied,
-            Consumer<Fault> failed,
-            Consumer<StateHash> hashed,
+            Listener listener,
             Clock clock,
             RaftMetrics metrics) {
         this.group = group;
@@ -119,14 +128,10 @@ public final class Applier {
         this.load = load;
         this.events = events;
         events.skipTo(appliedIndex);
-        this.applied = applied;
-        this.failed = failed;
-        this.hashed = hashed;
+        this.listener = listener;
         this.clock = clock;
         this.metrics = metrics;
-        this.queries =
-                new QueryRunner(
-                        group, machine, durable, applyQueue, queryThreads, clock, load, this);
+        this.queryThreads = queryThreads;
     }
 
     /**
@@ -145,8 +150,21 @@ public final class Applier {
         return appliedIndex;
     }
 
-    public QueryRunner queries() {
-        return queries;
+    /** Enqueues a read. Thread-safe. */
+    public void query(PendingRead read) {
+        QueryRunner runner = queries;
+        (runner != null ? runner : startQueries()).query(read);
+    }
+
+    private synchronized QueryRunner startQueries() {
+        QueryRunner runner = queries;
+        if (runner == null) {
+            runner =
+                    new QueryRunner(
+                            group, machine, durable, applyQueue, queryThreads, clock, load, this);
+            queries = runner;
+        }
+        return runner;
     }
 
     /**
@@ -301,7 +319,7 @@ public final class Applier {
                 then.run();
             } else {
                 stopped = true;
-                failed.accept(fault);
+                listener.failed(fault);
             }
         } catch (Throwable e) {
             stopFor(e);
@@ -315,7 +333,7 @@ public final class Applier {
     private void stopFor(Throwable cause) {
         stopped = true;
         JvmErrors.rethrow(cause);
-        failed.accept(ApplyFaults.internalError(group, cause));
+        listener.failed(ApplyFaults.internalError(group, cause));
         log.error(LOG, "{}: internal error while applying entries", group, cause);
     }
 
@@ -374,7 +392,7 @@ public final class Applier {
         if (!stopped) {
             publishSessions();
             events.applied(appliedIndex);
-            applied.accept(entries.get(entries.size() - 1).index());
+            listener.applied(entries.get(entries.size() - 1).index());
         }
     }
 
@@ -466,7 +484,7 @@ public final class Applier {
             stopped = true;
             JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine failed to commit up to {}", group, last, e);
-            failed.accept(ApplyFaults.notCommitted(group, last, e));
+            listener.failed(ApplyFaults.notCommitted(group, last, e));
             return;
         }
         collector.flushTo(events);
@@ -493,13 +511,13 @@ public final class Applier {
             if (entry.kind() == EntryKind.COMPARE_STATE
                     && (durable == null || !durable.holds(entry.index()))) {
                 load.longStepStarted(clock.nanoTime());
-                hashed.accept(state.hash(machine.stateHash()));
+                listener.hashed(state.hash(machine.stateHash()));
             }
         } catch (Throwable e) {
             stopped = true;
             JvmErrors.rethrowOutOfMemory(e);
             log.error(LOG, "{}: the state machine threw at {}", group, entry.position(), e);
-            failed.accept(ApplyFaults.machineThrew(group, entry.position(), e));
+            listener.failed(ApplyFaults.machineThrew(group, entry.position(), e));
             return;
         }
         if (durable == null) {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Tracks the batches submitted to the {@link Applier}: the proposals that each completes, and
  * whether its completion must wake the core loop. Confined to the core loop unless noted.
  */
-final class ApplyTracker {
+final class ApplyTracker implements Applier.Listener {
     private final Replica replica;
 
     // The batches in flight that have proposals.
@@ -138,18 +138,21 @@ final class ApplyTracker {
     }
 
     /** Reports progress. Called on the apply thread. */
-    void applied(long index) {
+    @Override
+    public void applied(long index) {
         replica.turn.submit(new Report(index));
         // Published after the post, so that a request made on seeing this index is handled after
         // the replica has learned it.
         replica.view.applied(index);
     }
 
-    void failed(Fault fault) {
+    @Override
+    public void failed(Fault fault) {
         replica.post(() -> replica.fail(fault));
     }
 
-    void hashed(StateHash hash) {
+    @Override
+    public void hashed(StateHash hash) {
         replica.post(() -> replica.step(new Event.Hashed(hash)));
     }
 

@@ -20,7 +20,6 @@ import dev.lockstep.raft.spi.MemoryUse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
 import org.slf4j.Logger;
 
 /**
@@ -36,29 +35,25 @@ final class EntryLoader {
     private final LogStore store;
     private final EventLoop readLoop;
     private final GroupTurn turn;
-    private final Consumer<Runnable> later;
 
     /** One account for each read in progress. Confined to the core loop. */
     private final List<MemoryBudget.Account> pages = new ArrayList<>(0);
 
     private volatile boolean closed;
 
-    /** Creates a loader that schedules retries through {@code later}. */
     EntryLoader(
             GroupId group,
             Replica replica,
             RaftCore core,
             LogStore store,
             EventLoop readLoop,
-            GroupTurn turn,
-            Consumer<Runnable> later) {
+            GroupTurn turn) {
         this.group = group;
         this.replica = replica;
         this.core = core;
         this.store = store;
         this.readLoop = readLoop;
         this.turn = turn;
-        this.later = later;
     }
 
     /** Returns whether a repair copy matches what the store still knows about that entry. */
@@ -167,7 +162,9 @@ final class EntryLoader {
         } else if (cause instanceof OutOfMemoryError) { // transient, and not a disk failure
             replica.log()
                     .warn(LOG, "Out of memory while reading entries of group {}; retrying", group);
-            later.accept(() -> load(effect, termThen));
+            replica.runAfter(
+                    () -> load(effect, termThen),
+                    replica.handle.options().heartbeatInterval().toNanos());
         } else {
             JvmErrors.rethrow(cause);
             replica.fail(GroupCommitWriter.faultOf(cause));

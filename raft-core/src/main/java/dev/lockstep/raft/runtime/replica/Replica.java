@@ -63,14 +63,13 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     final RaftCore core;
     final CoreLoop host;
     final GroupTurn turn;
-    final EntryLoader loader;
+    private final LogStore store;
+    private final EventLoop readLoop;
     final Applier applier;
     final Proposals proposals;
     final ProposalGate gate;
     final ApplyTracker applyTracker;
     final GroupHandle handle;
-    final Reads reads;
-    final SessionExpiry sessionExpiry;
     final AdminCoordinator admin;
     final CopyCountRequests copies;
     final ReplySender replies;
@@ -95,6 +94,15 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
 
     /** Null until the log time has been far from the wall clock. */
     private @Nullable ClockOffsetWarning clockWarning;
+
+    /** Null until an entry is read from disk. */
+    private @Nullable EntryLoader loader;
+
+    /** Null until this replica has led. */
+    private @Nullable SessionExpiry sessionExpiry;
+
+    /** Null until the first read. */
+    private @Nullable Reads reads;
 
     private boolean closed;
 
@@ -139,15 +147,8 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         this.throttle = new AppendThrottle(core, memory);
         this.host = host;
         this.turn = handle.turn();
-        this.loader =
-                new EntryLoader(
-                        group,
-                        this,
-                        core,
-                        store,
-                        readLoop,
-                        turn,
-                        again -> host.after(handle.options().heartbeatInterval().toNanos(), again));
+        this.store = store;
+        this.readLoop = readLoop;
         this.options = options;
         this.view = handle.view();
         this.logTime = new LogClockSync(core, host.clock(), messages::sendSoon);
@@ -193,7 +194,6 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         this.applyTracker = new ApplyTracker(this);
         this.handoff = new ApplyHandoff();
         this.handle = handle;
-        this.reads = new Reads(handle.nextId());
         this.applier =
                 new Applier(
                         group,
@@ -208,16 +208,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                                 host.clock()),
                         handle.applyQueue().load(),
                         handle.events(),
-                        applyTracker::applied,
-                        applyTracker::failed,
-                        applyTracker::hashed,
+                        applyTracker,
                         host.clock(),
                         host.metrics());
-        this.sessionExpiry =
-                new SessionExpiry(
-                        options,
-                        applier,
-                        expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
         this.snapshots =
                 new ReplicaSnapshots(
                         group,
@@ -263,6 +256,41 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                     turn.post(() -> core.readiness().restoringAtOpen(false));
                     view.applied(snapshot.position().index());
                 });
+    }
+
+    EntryLoader loader() {
+        if (loader == null) {
+            loader = new EntryLoader(group, this, core, store, readLoop, turn);
+        }
+        return loader;
+    }
+
+    /** Starts or stops the search for idle sessions, which is a leader's job. */
+    void expireSessions(boolean leads) {
+        if (leads && sessionExpiry == null) {
+            sessionExpiry =
+                    new SessionExpiry(
+                            options,
+                            applier,
+                            expire -> turn.post(() -> handle.proposeExpiry(this, expire)));
+        }
+        if (sessionExpiry != null) {
+            sessionExpiry.leads(leads, host.clock().nanoTime());
+        }
+    }
+
+    Reads reads() {
+        if (reads == null) {
+            reads = new Reads(handle.nextId());
+        }
+        return reads;
+    }
+
+    /** Repeats all read index requests. */
+    void retryReads() {
+        if (reads != null) {
+            reads.retry(Long.MAX_VALUE);
+        }
     }
 
     GroupTurn turn() {
@@ -325,7 +353,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         admin.changeOptions(next);
         replies.changeOptions(next);
         gate.changeOptions(next);
-        sessionExpiry.changeOptions(next);
+        if (sessionExpiry != null) {
+            sessionExpiry.changeOptions(next);
+        }
         snapshots.changeOptions(next);
         step(new Event.OptionsChanged(next));
     }
@@ -567,7 +597,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         if (clockWarning != null) {
             clockWarning.measured(now, logMillis - wallMillis);
         }
-        if (leads()) {
+        if (leads() && sessionExpiry != null) {
             sessionExpiry.drain(now, logMillis, core.appliedIndex());
         }
     }
@@ -615,7 +645,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     private void arm(long requestDeadlineNanos) {
         long wakeNanos = wakeNanos();
         long deadline = Math.min(wakeNanos, requestDeadlineNanos);
-        if (leads()) {
+        if (leads() && sessionExpiry != null) {
             deadline = Math.min(deadline, sessionExpiry.deadlineNanos());
         }
         timer.setFor(deadline, leads() && deadline == wakeNanos);
@@ -638,7 +668,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     void failRequests(Fault fault) {
         NotDone why = halted(fault);
         if (core.isDistrusted()) {
-            reads.failAll(read -> read.fail(why));
+            reads().failAll(read -> read.fail(why));
         }
         failWaiting(why);
     }
@@ -657,7 +687,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
                                     + group
                                     + " was closed on this host; nothing was done"
                                     + (cause == null ? "" : ". It had no leader: " + cause));
-            reads.failAll(read -> read.fail(why));
+            reads().failAll(read -> read.fail(why));
             failWaiting(why);
             if (leads()) { // no successor took over, so spare the followers an election timeout
                 step(new Event.Resign());
@@ -681,7 +711,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         copies.failAll(why);
         gate.returnForwards();
         proposals.failAll(why);
-        reads.failWaiting(read -> read.fail(why));
+        reads().failWaiting(read -> read.fail(why));
         snapshots.failAll(why);
         writes.releaseMemory();
         admin.failAll(why);

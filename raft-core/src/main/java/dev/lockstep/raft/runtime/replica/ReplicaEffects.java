@@ -69,7 +69,7 @@ final class ReplicaEffects implements Effect.Runner {
 
     @Override
     public void load(Effect.Load effect) {
-        replica.loader.load(effect);
+        replica.loader().load(effect);
     }
 
     @Override
@@ -128,14 +128,17 @@ final class ReplicaEffects implements Effect.Runner {
     @Override
     public void readReady(Effect.ReadReady effect) {
         Lease lease = effect.lease();
-        replica.reads.ready(
-                effect.id(),
-                effect.index(),
-                read ->
-                        lease == null
-                                ? null
-                                : new LeaseCheck(
-                                        lease, replica.host.clock(), retryWithQuorum(read)));
+        replica.reads()
+                .ready(
+                        effect.id(),
+                        effect.index(),
+                        read ->
+                                lease == null
+                                        ? null
+                                        : new LeaseCheck(
+                                                lease,
+                                                replica.host.clock(),
+                                                retryWithQuorum(read)));
     }
 
     private Runnable retryWithQuorum(PendingRead read) {
@@ -145,7 +148,7 @@ final class ReplicaEffects implements Effect.Runner {
     @Override
     public void readRefused(Effect.ReadRefused effect) {
         retryLater();
-        replica.reads.refused(effect.id());
+        replica.reads().refused(effect.id());
     }
 
     @Override
@@ -206,7 +209,7 @@ final class ReplicaEffects implements Effect.Runner {
             replica.meter.roleChanged();
         }
         role = effect.role();
-        replica.sessionExpiry.leads(role == Role.LEADER, replica.host.clock().nanoTime());
+        replica.expireSessions(role == Role.LEADER);
         leader = effect.leader();
         replica.proposals.leaderChanged(leader, effect.term(), replica.host.clock().nanoTime());
         replica.proposals.awaitFormerLeader(
@@ -214,7 +217,7 @@ final class ReplicaEffects implements Effect.Runner {
                 effect.term(),
                 node -> replica.host.replicas().connections().getOrDefault(node, false),
                 replica.host.clock().nanoTime());
-        replica.reads.retry(Long.MAX_VALUE); // the former leader may never respond
+        replica.retryReads(); // the former leader may never respond
         retryNanos = replica.host.clock().nanoTime(); // offer waiting requests at once
         replica.publisher.roleChanged(role, effect.term(), leader);
         if (leader != null) {

@@ -150,7 +150,7 @@ final class ReplicaMessages {
         } else if (message instanceof AppendEntries append
                 && replica.throttle.drops(from, append)) {
             replica.turn.schedule();
-        } else if (message instanceof EntryCopy copy && !replica.loader.isCopy(copy.entry())) {
+        } else if (message instanceof EntryCopy copy && !replica.loader().isCopy(copy.entry())) {
             replica.log()
                     .warn(
                             LOG,

@@ -91,10 +91,10 @@ final class ReplicaRequests {
         hasReads = true;
         // A halted replica still serves local reads, unless its state may have diverged.
         if (level instanceof ReadLevel.Local && !replica.core.isDistrusted()) {
-            replica.reads.running(read);
-            replica.applier.queries().query(read);
+            replica.reads().running(read);
+            replica.applier.query(read);
         } else {
-            replica.reads.add(read, level);
+            replica.reads().add(read, level);
             if (read.query == null) {
                 warnIfStillWaiting();
             }
@@ -218,9 +218,10 @@ final class ReplicaRequests {
             replica.gate.update(now);
             expireProposals(now);
         }
-        if (hasReads && replica.reads.deadlineNanos() <= now) {
+        if (hasReads && replica.reads().deadlineNanos() <= now) {
             String cause = replica.view.noLeaderCause();
-            replica.reads.expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
+            replica.reads()
+                    .expire(now, (read, why) -> read.fail(NoLeaderCause.explain(why, cause)));
         }
     }
 
@@ -265,7 +266,7 @@ final class ReplicaRequests {
         if (!hasReads) {
             return;
         }
-        Reads reads = replica.reads;
+        Reads reads = replica.reads();
         if (!replica.leads()) {
             long timeout = electionTimeoutNanos() / 2;
             reads.retry(now - timeout);
@@ -279,7 +280,7 @@ final class ReplicaRequests {
     /** Queues the reads whose index has been submitted to the state machine. */
     void runReads(long submittedIndex) {
         if (hasReads) {
-            replica.reads.run(submittedIndex, replica.applier.queries()::query);
+            replica.reads().run(submittedIndex, replica.applier::query);
         }
     }
 
@@ -302,7 +303,7 @@ final class ReplicaRequests {
                 hasProposals = false;
             }
         }
-        hasReads = hasReads && !replica.reads.isEmpty();
+        hasReads = hasReads && !replica.reads().isEmpty();
         return hasReads ? Math.min(deadline, readDeadlineNanos(now)) : deadline;
     }
 
@@ -324,7 +325,7 @@ final class ReplicaRequests {
     }
 
     private long readDeadlineNanos(long now) {
-        Reads reads = replica.reads;
+        Reads reads = replica.reads();
         long deadline = reads.deadlineNanos();
         if (reads.awaitsIndex()) {
             deadline = Math.min(deadline, now + electionTimeoutNanos() / 2);

@@ -81,7 +81,7 @@ public final class Replicas {
         byKey.remove(replica.key(), replica);
         host.owners().remove(replica.key(), host);
         replica.memory.close();
-        replica.loader.close();
+        replica.loader().close();
     }
 
     /**

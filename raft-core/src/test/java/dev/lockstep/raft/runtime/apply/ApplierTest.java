@@ -91,9 +91,7 @@ class ApplierTest {
                         new DetachedGroup(Runnable::run),
                         new EventMemory(new MemoryBudget(1L << 30)),
                         (task, nanos) -> {}),
-                applied::add,
-                failed,
-                hashes::add,
+                new ApplierCallbacks(applied::add, failed, hashes::add),
                 Clock.SYSTEM,
                 RaftMetrics.NONE);
     }
@@ -195,10 +193,8 @@ class ApplierTest {
         ClientFuture<Stamped> answer =
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         Payload asked = Payload.of(question);
-        applier.queries()
-                .query(
-                        new PendingRead(
-                                asked, 0, 0, answer, new PendingBytes(new LongAdder(), () -> 1)));
+        applier.query(
+                new PendingRead(asked, 0, 0, answer, new PendingBytes(new LongAdder(), () -> 1)));
         return answer.future();
     }
 
@@ -287,7 +283,7 @@ class ApplierTest {
                             answer,
                             new PendingBytes(new LongAdder(), () -> 1));
             read.confirmed(new LeaseCheck(lease, clock, () -> again.add("asked at " + at)));
-            applier.queries().query(read);
+            applier.query(read);
             now[0] = at;
             loop.runAll();
             assertThat(answer.future().isDone()).isEqualTo(at == 199);
@@ -306,8 +302,8 @@ class ApplierTest {
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         PendingRead ended = new PendingRead(Payload.of("!"), 0, 0, late, pending);
         PendingRead read = new PendingRead(Payload.of("?"), 0, 0, inTime, pending);
-        applier.queries().query(ended);
-        applier.queries().query(read);
+        applier.query(ended);
+        applier.query(read);
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "a second time"));
         assertThat(late.future()).isCompletedExceptionally();
@@ -331,7 +327,7 @@ class ApplierTest {
                         pending);
         ended.fail(new NotDone(NotDone.Reason.BEHIND, "its time is over"));
         assertThat(pending.get()).isZero();
-        applier.queries().query(ended);
+        applier.query(ended);
         assertThat(loop.isIdle()).isTrue();
         assertThat(pending.get()).isZero();
     }
@@ -478,7 +474,7 @@ class ApplierTest {
                 new ClientFuture<>(new PendingCall<>(HERE, null), Stamped::new);
         PendingRead bad = new PendingRead(Payload.of("worse"), 0, 0, answer, pending);
         pending.add(bad.weightBytes());
-        applier.queries().query(bad);
+        applier.query(bad);
         loop.runAll();
         assertThat(answer.future().handle((v, e) -> ((NotDone) e).reason()).join())
                 .isEqualTo(NotDone.Reason.QUERY_FAILED);

@@ -124,9 +124,7 @@ class DurableApplierTest {
                                 new DetachedGroup(Runnable::run),
                                 new EventMemory(new MemoryBudget(1L << 30)),
                                 (task, nanos) -> {}),
-                        index -> {},
-                        faults::add,
-                        hashes::add,
+                        new ApplierCallbacks(index -> {}, faults::add, hashes::add),
                         Clock.SYSTEM,
                         RaftMetrics.NONE)
                 .batch(log(), waiting)
