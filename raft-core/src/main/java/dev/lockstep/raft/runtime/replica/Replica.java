@@ -503,11 +503,11 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
 
     /** Offers pending requests to the core and runs the resulting effects. */
     void drain() {
+        sharesClocks = false; // first, so that no exception leaves this reading to the next turn
         proposals.deliverResults();
         if (closed) {
             return;
         }
-        sharesClocks = false;
         readClocks();
         long now = clockNanos;
         drainNanos = now;
