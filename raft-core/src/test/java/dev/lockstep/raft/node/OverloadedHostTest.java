@@ -11,6 +11,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.spi.Clock;
 import dev.lockstep.raft.spi.Command;
+import dev.lockstep.raft.spi.ReadLevel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -101,5 +102,37 @@ class OverloadedHostTest {
                         });
         mayApply.release(1);
         assertThat(get(first).asLong()).isEqualTo(1);
+    }
+
+    @Test
+    void retryHintGrowsWhileOnlyReadsAreStalledOnAFollower() throws Exception {
+        three.options(
+                RaftOptions.defaults()
+                        .with()
+                        .maxPendingBytes(1)
+                        .proposalTimeout(Duration.ofMinutes(1))
+                        .build());
+        three.startAll(
+                () ->
+                        new SumMachine() {
+                            @Override
+                            public Payload query(Payload question) {
+                                mayApply.acquireUninterruptibly();
+                                return super.query(question);
+                            }
+                        });
+        RaftGroup group = three.on(three.follower());
+        CompletableFuture<Payload> first = group.read(Payload.EMPTY, ReadLevel.LOCAL);
+        await().until(
+                        () -> {
+                            CompletableFuture<Payload> refused =
+                                    group.read(Payload.EMPTY, ReadLevel.LOCAL);
+                            Throwable why = refused.handle((done, e) -> e).get();
+                            return why instanceof Overloaded overloaded
+                                    && overloaded.retryAfter().compareTo(Duration.ofMillis(300))
+                                            > 0;
+                        });
+        mayApply.release(1);
+        assertThat(get(first).asLong()).isZero();
     }
 }

@@ -189,14 +189,16 @@ final class AdmissionControl {
      * Updates the estimates after the view has been refreshed. Called on the core loop.
      *
      * @param refusedBytes the total that leaders have rejected, which does not count as drained
+     * @return whether any proposal or read is pending
      */
-    void viewUpdated(long refusedBytes, long nowNanos) {
+    boolean viewUpdated(long refusedBytes, long nowNanos) {
         if (takenBytes > 0) {
             SEEN.addAndGet(this, takenBytes);
             takenBytes = 0;
         }
         long waiting = pendingBytes.get();
         drainRate.update(proposedBytes + otherBytes - waiting - refusedBytes, waiting, nowNanos);
+        return waiting != 0;
     }
 
     /**

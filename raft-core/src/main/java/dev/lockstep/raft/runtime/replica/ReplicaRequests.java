@@ -47,6 +47,9 @@ final class ReplicaRequests {
     private boolean hasProposals;
     private boolean hasReads;
 
+    /** Whether the admission's last update saw pending bytes, so that it must also see them end. */
+    private boolean hadBacklog;
+
     private boolean watchingWait;
 
     ReplicaRequests(Replica replica) {
@@ -290,15 +293,18 @@ final class ReplicaRequests {
 
     /** Ends a drain, and returns when the pending requests need the next one. */
     long endDrain(long now) {
+        if (hasProposals || hasReads || hadBacklog) {
+            hadBacklog =
+                    replica.handle.admission().viewUpdated(replica.proposals.refusedBytes(), now);
+        }
         long deadline = Long.MAX_VALUE;
         if (hasProposals) {
-            replica.handle.admission().viewUpdated(replica.proposals.refusedBytes(), now);
             deadline = proposalDeadlineNanos(now);
             if (!replica.leads()
                     && deadline == Long.MAX_VALUE
                     && !replica.gate.isHolding()
                     && replica.proposals.unfinished() == 0
-                    && replica.handle.pendingBytes().get() == 0) {
+                    && !hadBacklog) {
                 replica.gate.update(now); // leadership may have ended during this drain
                 hasProposals = false;
             }
