@@ -29,16 +29,20 @@ public final class Outbox {
     /** The capacity from which an array is reused, because it would have to grow again. */
     private static final int REUSED_CAPACITY = 32;
 
+    /** The drains that a small array lasts. G1 rescans an old array after each store into it. */
+    private static final int DRAINS_PER_SMALL_ARRAY = 16;
+
     private static final UUID UNKNOWN = new UUID(0, 0);
 
     private final TermState terms;
 
-    /**
-     * The pending effects, or null. A small array lasts for one drain: an idle group then holds
-     * none, and stores into a new array cost the garbage collector less than stores into an old
-     * one.
-     */
+    /** The pending effects, or null. */
     private Effect @Nullable [] effects;
+
+    /** Whether that array is being drained, so that further effects need another. */
+    private boolean isDraining;
+
+    private byte drains;
 
     private int count;
 
@@ -91,7 +95,8 @@ public final class Outbox {
 
     private void insert(int at, Effect effect) {
         countAdmitted();
-        Effect[] all = effects;
+        Effect[] all = isDraining ? null : effects;
+        isDraining = false;
         if (all == null || count == all.length) {
             all = all == null ? new Effect[FIRST_CAPACITY] : Arrays.copyOf(all, 2 * count);
             effects = all;
@@ -180,15 +185,18 @@ public final class Outbox {
         if (draining == null || end == 0) {
             return;
         }
-        effects = null;
+        isDraining = true;
         count = 0;
         boolean wasHalted = halted;
         for (int i = 0; i < end && halted == wasHalted; i++) {
             draining[i].runOn(runner);
         }
-        if (effects == null && draining.length >= REUSED_CAPACITY) {
+        if (isDraining) {
+            isDraining = false;
             Arrays.fill(draining, 0, end, null);
-            effects = draining;
+            if (draining.length < REUSED_CAPACITY && ++drains % DRAINS_PER_SMALL_ARRAY == 0) {
+                effects = null;
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.runtime.apply;
 
 import dev.lockstep.raft.model.GroupId;
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.spi.Clock;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -24,8 +25,7 @@ public final class ApplyQueue implements Executor {
     private final GroupId group;
 
     // The queued tasks. Guarded by this.
-    private @Nullable Task first;
-    private @Nullable Task last;
+    private ListEnds<Task> ends = new ListEnds<>();
 
     /** Whether the queue is scheduled, running or paused. Guarded by this. */
     private boolean isDue;
@@ -108,12 +108,15 @@ public final class ApplyQueue implements Executor {
     public void enqueue(Runnable task) {
         Task node = task instanceof Task own ? own : new PlainTask(task);
         synchronized (this) {
-            if (last == null) {
-                first = node;
-            } else {
-                last.next = node;
+            if (ends.isDueForCopy()) {
+                ends = ends.copy();
             }
-            last = node;
+            if (ends.last == null) {
+                ends.first = node;
+            } else {
+                ends.last.next = node;
+            }
+            ends.last = node;
         }
     }
 
@@ -134,7 +137,7 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean becomesDue() {
-        if (isDue || first == null) {
+        if (isDue || ends.first == null) {
             return false;
         }
         isDue = true;
@@ -142,17 +145,17 @@ public final class ApplyQueue implements Executor {
     }
 
     private synchronized boolean staysDue() {
-        isDue = first != null;
+        isDue = ends.first != null;
         return isDue;
     }
 
     private synchronized @Nullable Task poll() {
-        Task task = first;
+        Task task = ends.first;
         if (task != null) {
-            first = task.next;
+            ends.first = task.next;
             task.next = null; // a dead node in the old generation must not keep later ones alive
-            if (first == null) {
-                last = null;
+            if (ends.first == null) {
+                ends.last = null;
             }
         }
         return task;

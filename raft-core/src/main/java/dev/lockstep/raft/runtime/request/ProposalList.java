@@ -1,5 +1,6 @@
 package dev.lockstep.raft.runtime.request;
 
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,8 +8,7 @@ import org.jspecify.annotations.Nullable;
  * expires first.
  */
 final class ProposalList {
-    private @Nullable Proposal oldest;
-    private @Nullable Proposal newest;
+    private ListEnds<Proposal> ends = new ListEnds<>();
 
     private int size;
 
@@ -17,17 +17,20 @@ final class ProposalList {
     }
 
     @Nullable Proposal oldest() {
-        return oldest;
+        return ends.first;
     }
 
     void add(Proposal proposal) {
-        proposal.older = newest;
-        if (newest == null) {
-            oldest = proposal;
-        } else {
-            newest.newer = proposal;
+        if (ends.isDueForCopy()) {
+            ends = ends.copy();
         }
-        newest = proposal;
+        proposal.older = ends.last;
+        if (ends.last == null) {
+            ends.first = proposal;
+        } else {
+            ends.last.newer = proposal;
+        }
+        ends.last = proposal;
         size++;
     }
 
@@ -37,7 +40,7 @@ final class ProposalList {
      * @return false if it was already removed or never added
      */
     boolean remove(Proposal proposal) {
-        boolean linked = proposal == oldest || proposal.older != null;
+        boolean linked = proposal == ends.first || proposal.older != null;
         proposal.finished = true;
         if (!linked) {
             return false;
@@ -45,12 +48,12 @@ final class ProposalList {
         if (proposal.older != null) {
             proposal.older.newer = proposal.newer;
         } else {
-            oldest = proposal.newer;
+            ends.first = proposal.newer;
         }
         if (proposal.newer != null) {
             proposal.newer.older = proposal.older;
         } else {
-            newest = proposal.older;
+            ends.last = proposal.older;
         }
         proposal.older = null;
         proposal.newer = null;
