@@ -42,7 +42,9 @@ final class MessageDispatcher {
         if (from.equals(state.env.self())) {
             return;
         }
-        state.knownLeader.hint().heard(from);
+        if (state.knownLeader.hasHint()) {
+            state.knownLeader.hint().heard(from);
+        }
         if (message instanceof FoundingState theirs) {
             onFoundingState(from, theirs);
         } else if (!state.bootstrap.isComplete()) {

@@ -171,7 +171,9 @@ public final class RaftCore {
             roles.current().onUnsent(unsent.to(), unsent.append());
         } else if (event instanceof Event.Connected connected) {
             state.env.connected(connected.peer());
-            state.knownLeader.hint().connected(connected.peer());
+            if (state.knownLeader.hasHint()) {
+                state.knownLeader.hint().connected(connected.peer());
+            }
             roles.current().onConnected(connected.peer());
             state.histories.onConnected(connected.peer());
         } else if (event instanceof Event.Beat) {

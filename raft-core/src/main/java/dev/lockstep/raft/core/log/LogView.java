@@ -67,8 +67,8 @@ public final class LogView {
         base = recovered.base();
         diskBase = base;
         runs = recovered.terms().size();
-        runIndex = new long[Math.max(2, runs)];
-        runTerm = new long[Math.max(2, runs)];
+        runIndex = new long[Math.max(1, runs)];
+        runTerm = new long[Math.max(1, runs)];
         for (int i = 0; i < runs; i++) {
             runIndex[i] = recovered.terms().get(i).index();
             runTerm[i] = recovered.terms().get(i).term();

@@ -53,7 +53,7 @@ public final class Candidate extends RoleState {
         assert !state.env.self().isWitness() : state.env.self() + " campaigns";
         this.fastRetries = hurries;
         this.preVote = preVote;
-        this.early = state.knownLeader.hint().mayCampaignEarly();
+        this.early = state.knownLeader.hasHint() && state.knownLeader.hint().mayCampaignEarly();
         this.transfer = transfer;
         this.tally = new VoteTally(state.configurations.membership());
         this.timer = new ElectionTimer(state.env, state.disk);

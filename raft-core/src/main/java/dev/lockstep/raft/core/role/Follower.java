@@ -106,7 +106,10 @@ public final class Follower extends RoleState {
 
     @Override
     public void onEnter() {
-        earlyCampaignNanos = state.knownLeader.hint().drawDeferredNanos();
+        earlyCampaignNanos =
+                state.knownLeader.hasHint()
+                        ? state.knownLeader.hint().drawDeferredNanos()
+                        : Environment.NO_DEADLINE;
         // A listed host may be serving another history. One election timeout bounds the wait.
         if (isSoleVoter() && !state.histories.awaitsAnswers()) {
             timer.expedite(); // the sole voter has no other leader to wait for
@@ -359,7 +362,9 @@ public final class Follower extends RoleState {
         hear(from);
         quiescent = from.equals(state.knownLeader.replica()) && canQuiesce(request.last());
         if (quiescent) {
-            state.knownLeader.hint().cancel(); // silence is now expected
+            if (state.knownLeader.hasHint()) {
+                state.knownLeader.hint().cancel(); // silence is now expected
+            }
         }
         state.outbox.send(
                 from, new SleepReply(state.terms.current(), request.attempt(), quiescent));
@@ -432,7 +437,10 @@ public final class Follower extends RoleState {
         if (state.knownLeader.heard(from)) {
             state.health.elections.leaderElected();
             timer.restart();
-            earlyCampaignNanos = state.knownLeader.hint().drawCampaignNanos();
+            earlyCampaignNanos =
+                    state.knownLeader.hasHint()
+                            ? state.knownLeader.hint().drawCampaignNanos()
+                            : Environment.NO_DEADLINE;
         }
     }
 

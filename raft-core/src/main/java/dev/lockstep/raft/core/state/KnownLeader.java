@@ -13,7 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class KnownLeader {
     private final Environment env;
     private final RoleTransitions transitions;
-    private final LeaderFailureHint hint;
+    private final TermState terms;
+
+    /** Null until a connection has broken, to keep idle groups small. */
+    private @Nullable LeaderFailureHint hint;
+
     private @Nullable ReplicaId replica;
     private long heardNanos;
     private boolean cutOff;
@@ -24,11 +28,19 @@ public final class KnownLeader {
     public KnownLeader(Environment env, TermState terms, RoleTransitions transitions) {
         this.env = env;
         this.transitions = transitions;
-        this.hint = new LeaderFailureHint(env, terms, this);
+        this.terms = terms;
     }
 
     public LeaderFailureHint hint() {
+        if (hint == null) {
+            hint = new LeaderFailureHint(env, terms, this);
+        }
         return hint;
+    }
+
+    /** Returns whether {@link #hint} exists. Until then it would have no effect. */
+    public boolean hasHint() {
+        return hint != null;
     }
 
     public @Nullable ReplicaId replica() {
@@ -44,7 +56,7 @@ public final class KnownLeader {
                 && (replica.equals(env.self())
                         || (env.now() - heardNanos < env.stretchedTimeoutNanos()
                                 && !cutOff
-                                && !hint.isActive()));
+                                && (hint == null || !hint.isActive())));
     }
 
     /**
@@ -60,7 +72,9 @@ public final class KnownLeader {
         if (!from.equals(replica)) {
             replica = from;
             cutOff = false;
-            hint.leaderKnown();
+            if (hint != null) {
+                hint.leaderKnown();
+            }
             transitions.announceRole();
         }
         return true;
@@ -109,7 +123,7 @@ public final class KnownLeader {
     /** Sets the leader to this replica or null in a role transition, which the caller announces. */
     public void becomes(@Nullable ReplicaId self) {
         replica = self;
-        if (self != null) {
+        if (self != null && hint != null) {
             hint.leaderKnown();
         }
     }

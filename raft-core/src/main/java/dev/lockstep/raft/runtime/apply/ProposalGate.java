@@ -71,7 +71,8 @@ public final class ProposalGate {
     private final BiFunction<ReplicaId, Long, ReplyCompletion> replies;
     private final Consumer<@Nullable Overloaded> overloaded;
 
-    private final AppendedStreams streams = new AppendedStreams();
+    /** Null until this replica has led an ordered stream. */
+    private @Nullable AppendedStreams streams;
 
     /** Whether the core has refused a local proposal during this {@link #offer}. */
     private boolean refusedLocal;
@@ -412,7 +413,7 @@ public final class ProposalGate {
     }
 
     private long appendedPosition(long stream) {
-        return stream == 0 ? 0 : streams.position(stream, core.term());
+        return stream == 0 ? 0 : streams().position(stream, core.term());
     }
 
     /** A session command is never overtaken: if it can still succeed, it is already in the log. */
@@ -427,7 +428,7 @@ public final class ProposalGate {
         step.accept(proposal);
         boolean appended = core.lastIndex() > lastIndex;
         if (appended && stream != 0) {
-            streams.appended(stream, position, term);
+            streams().appended(stream, position, term);
         }
         return appended;
     }
@@ -450,6 +451,13 @@ public final class ProposalGate {
     /** Like {@link #unapplied}, but without the finished part of the running batch. */
     private long remaining() {
         return Math.min(unapplied(), core.lastIndex() - load.index());
+    }
+
+    private AppendedStreams streams() {
+        if (streams == null) {
+            streams = new AppendedStreams();
+        }
+        return streams;
     }
 
     private int held() {
