@@ -492,7 +492,7 @@ public final class RaftHost implements AutoCloseable {
         private @Nullable Long seed;
         private @Nullable AutopilotOptions autopilot;
         private boolean sharedMembership;
-        private int coreThreads = Runtime.getRuntime().availableProcessors();
+        private int coreThreads = (Runtime.getRuntime().availableProcessors() + 1) / 2;
         private int applyThreads = Math.max(2, Runtime.getRuntime().availableProcessors());
 
         private static final Duration MIN_STALL_TIMEOUT = Duration.ofMillis(10);
@@ -675,7 +675,8 @@ public final class RaftHost implements AutoCloseable {
         /**
          * Sets the number of threads that run the protocol. Each group stays on one thread. If the
          * transport shares its event loop, that is the first thread, so a single group needs no
-         * thread hand-off. Default: one per CPU.
+         * thread hand-off. Default: one per two CPUs, because the log, the state machines and the
+         * application need the others.
          *
          * @throws IllegalArgumentException if {@code threads} is less than 1
          */

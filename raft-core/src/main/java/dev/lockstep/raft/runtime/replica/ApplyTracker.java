@@ -6,6 +6,7 @@ import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
 import dev.lockstep.raft.runtime.apply.Applier;
+import dev.lockstep.raft.runtime.loop.ListEnds;
 import dev.lockstep.raft.runtime.request.Proposal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +18,8 @@ import org.jspecify.annotations.Nullable;
 final class ApplyTracker implements Applier.Listener {
     private final Replica replica;
 
-    // The batches in flight that have proposals.
-    private @Nullable Batch oldest;
-    private @Nullable Batch newest;
+    /** The batches in flight that have proposals. */
+    private ListEnds<Batch> ends = new ListEnds<>();
 
     private long submittedIndex;
 
@@ -89,12 +89,15 @@ final class ApplyTracker implements Applier.Listener {
         boolean hasProposals = hasAny(waiting);
         if (hasProposals) {
             Batch batch = new Batch(submittedIndex, waiting);
-            if (newest == null) {
-                oldest = batch;
-            } else {
-                newest.next = batch;
+            if (ends.isDueForCopy()) {
+                ends = ends.copy();
             }
-            newest = batch;
+            if (ends.last == null) {
+                ends.first = batch;
+            } else {
+                ends.last.next = batch;
+            }
+            ends.last = batch;
         }
         if (hasProposals || isAwaited(role)) {
             awaitedIndex = submittedIndex;
@@ -157,12 +160,12 @@ final class ApplyTracker implements Applier.Listener {
     }
 
     private void finished(long index) {
-        while (oldest != null && oldest.lastIndex <= index) {
-            Batch batch = oldest;
-            oldest = batch.next;
+        while (ends.first != null && ends.first.lastIndex <= index) {
+            Batch batch = ends.first;
+            ends.first = batch.next;
             batch.next = null;
-            if (oldest == null) {
-                newest = null;
+            if (ends.first == null) {
+                ends.last = null;
             }
             replica.proposals.finished(batch.waiting);
         }
@@ -171,7 +174,7 @@ final class ApplyTracker implements Applier.Listener {
 
     /** Returns whether a local or forwarded proposal is waiting for a submitted batch. */
     boolean hasPendingResults() {
-        for (Batch batch = oldest; batch != null; batch = batch.next) {
+        for (Batch batch = ends.first; batch != null; batch = batch.next) {
             for (Proposal proposal : batch.waiting) {
                 if (proposal != null && !proposal.isFinished()) {
                     return true;

@@ -5,6 +5,7 @@ import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.storage.segment.DataLoss;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -39,11 +40,8 @@ public final class Replicas {
             new DataLoss(
                     Fault.Code.AMNESIA, "an earlier replica was removed from this host", false);
 
-    /** A power of two. */
-    private static final int RECENT_SLOTS = 4096;
-
-    /** Replicas that were appended to, by the hash of their name. Confined to the writer. */
-    private final @Nullable ReplicaLog[] recent = new ReplicaLog[RECENT_SLOTS];
+    /** Replicas that were appended to, by the object that named them. Confined to the writer. */
+    private IdentityHashMap<GroupId, ReplicaLog> recent = new IdentityHashMap<>();
 
     private final ConcurrentHashMap<Long, ReplicaLog> byKey = new ConcurrentHashMap<>();
     private final LiveBytes live;
@@ -103,28 +101,22 @@ public final class Replicas {
         return found;
     }
 
-    /**
-     * Like {@link #get}, but usually without computing and boxing the key. Only for the log writer
-     * thread.
-     */
+    /** Like {@link #get}, but usually without reading the name. Only for the log writer thread. */
     public ReplicaLog getForAppend(GroupId group) {
-        int slot = slotOf(group);
-        ReplicaLog replica = recent[slot];
-        if (replica == null || !replica.group().equals(group)) {
+        ReplicaLog replica = recent.get(group);
+        if (replica == null) {
             replica = get(group);
-            recent[slot] = replica;
+            if (recent.size() > 2 * byKey.size()) { // a caller names its groups with new objects
+                recent.clear();
+            }
+            recent.put(group, replica);
         }
         return replica;
     }
 
-    private static int slotOf(GroupId group) {
-        // Names such as "shard-17" have hashes that are close together, so mix the bits.
-        return (group.name().hashCode() * 0x9e3779b9 >>> 16) & (RECENT_SLOTS - 1);
-    }
-
     private void forgetRecent(@Nullable ReplicaLog replica) {
-        if (replica != null) {
-            recent[slotOf(replica.group())] = null;
+        if (replica != null && !recent.isEmpty()) {
+            recent = new IdentityHashMap<>();
         }
     }
 
