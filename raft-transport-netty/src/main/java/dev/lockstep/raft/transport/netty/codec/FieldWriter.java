@@ -135,7 +135,11 @@ final class FieldWriter {
         if (position > STAGED_BYTES) {
             flush();
         }
-        number((long) field << 3 | type);
+        if (field < 16) {
+            staged[position++] = (byte) (field << 3 | type);
+        } else {
+            number((long) field << 3 | type);
+        }
     }
 
     private void number(long value) {

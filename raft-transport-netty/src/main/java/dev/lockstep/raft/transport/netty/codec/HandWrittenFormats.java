@@ -16,7 +16,6 @@ import dev.lockstep.raft.message.ReadIndexReply;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.transport.netty.wire.Wire;
 
@@ -26,15 +25,6 @@ import dev.lockstep.raft.transport.netty.wire.Wire;
  * how much. Use {@link GeneratedFormat} for any other message.
  */
 final class HandWrittenFormats {
-    private static final ProposalReply.Outcome[] OUTCOMES = {
-        null, // codes start at 1
-        ProposalReply.Outcome.DONE,
-        ProposalReply.Outcome.NOT_LEADER,
-        ProposalReply.Outcome.OVERLOADED,
-        ProposalReply.Outcome.NOT_DONE,
-        ProposalReply.Outcome.UNKNOWN,
-        ProposalReply.Outcome.DISK_FULL
-    };
 
     private HandWrittenFormats() {}
 
@@ -112,58 +102,14 @@ final class HandWrittenFormats {
     }
 
     private static void addPayloads(MessageFormats formats) {
-        formats.flat(
+        formats.add(
                 Wire.Envelope.FORWARD_PROPOSAL_FIELD_NUMBER,
                 ForwardProposal.class,
-                new FieldReader(
-                        WIRETYPE_VARINT,
-                        WIRETYPE_FIXED64,
-                        WIRETYPE_LENGTH_DELIMITED,
-                        WIRETYPE_VARINT,
-                        WIRETYPE_FIXED64,
-                        WIRETYPE_VARINT,
-                        WIRETYPE_VARINT),
-                (m, out) -> {
-                    out.varint(1, m.term());
-                    out.fixed64(2, m.id());
-                    out.payload(3, m.payload());
-                    out.varint(4, m.kind() == EntryKind.COMMAND ? 0 : m.kind().code());
-                    out.fixed64(5, m.stream());
-                    out.varint(6, m.position());
-                    out.varint(7, m.after());
-                },
-                in ->
-                        new ForwardProposal(
-                                in.number(1),
-                                in.number(2),
-                                forwardedKind(in.number(4)),
-                                in.payload(),
-                                in.number(5),
-                                in.number(6),
-                                in.number(7)));
-        formats.flat(
+                new ForwardProposalFormat());
+        formats.add(
                 Wire.Envelope.PROPOSAL_REPLY_FIELD_NUMBER,
                 ProposalReply.class,
-                new FieldReader(
-                        WIRETYPE_VARINT,
-                        WIRETYPE_FIXED64,
-                        WIRETYPE_VARINT,
-                        WIRETYPE_LENGTH_DELIMITED,
-                        WIRETYPE_VARINT),
-                (m, out) -> {
-                    out.varint(1, m.term());
-                    out.fixed64(2, m.id());
-                    out.varint(3, code(m.outcome()));
-                    out.payload(4, m.result());
-                    out.varint(5, m.index());
-                },
-                in ->
-                        new ProposalReply(
-                                in.number(1),
-                                in.number(2),
-                                outcome(in.number(3)),
-                                in.number(5),
-                                in.payload()));
+                new ProposalReplyFormat());
         formats.flat(
                 Wire.Envelope.ENTRY_COPY_FIELD_NUMBER,
                 EntryCopy.class,
@@ -246,28 +192,5 @@ final class HandWrittenFormats {
 
     private static FieldReader varints(int count) {
         return new FieldReader(new int[count]); // WIRETYPE_VARINT is 0
-    }
-
-    /** The most common kind, COMMAND, is omitted on the wire. */
-    private static EntryKind forwardedKind(long code) throws UnknownContentException {
-        return code == 0 ? EntryKind.COMMAND : AppendEntriesFormat.kind(code);
-    }
-
-    private static int code(ProposalReply.Outcome outcome) {
-        return switch (outcome) {
-            case DONE -> 1;
-            case NOT_LEADER -> 2;
-            case OVERLOADED -> 3;
-            case NOT_DONE -> 4;
-            case UNKNOWN -> 5;
-            case DISK_FULL -> 6;
-        };
-    }
-
-    private static ProposalReply.Outcome outcome(long code) throws UnknownContentException {
-        if (code < 1 || code >= OUTCOMES.length) {
-            throw new UnknownContentException("a proposal reply with unknown outcome " + code);
-        }
-        return OUTCOMES[(int) code];
     }
 }

@@ -18,8 +18,11 @@ public final class MessageFormats {
     private final Map<Class<?>, Numbered<?>> byClass = new HashMap<>();
     private final @Nullable MessageFormat<?>[] byField = new MessageFormat<?>[HIGHEST_FIELD + 1];
 
+    /** The last format that was looked up by class. Messages of one type come in runs. */
+    private @Nullable Numbered<?> last;
+
     /** A format and its field number in an envelope. */
-    record Numbered<M extends Message>(int field, MessageFormat<M> format) {}
+    record Numbered<M extends Message>(int field, Class<M> type, MessageFormat<M> format) {}
 
     public MessageFormats() {
         HandWrittenFormats.addTo(this);
@@ -33,9 +36,13 @@ public final class MessageFormats {
 
     @SuppressWarnings("unchecked") // add() puts nothing else under the message's class
     Numbered<Message> of(Message message) {
-        Numbered<?> found = byClass.get(message.getClass());
-        if (found == null) {
-            throw new IllegalStateException(message.getClass() + " has no wire format");
+        Numbered<?> found = last;
+        if (found == null || found.type() != message.getClass()) {
+            found = byClass.get(message.getClass());
+            if (found == null) {
+                throw new IllegalStateException(message.getClass() + " has no wire format");
+            }
+            last = found;
         }
         return (Numbered<Message>) found;
     }
@@ -60,7 +67,7 @@ public final class MessageFormats {
     }
 
     <M extends Message> void add(int field, Class<M> type, MessageFormat<M> format) {
-        byClass.put(type, new Numbered<>(field, format));
+        byClass.put(type, new Numbered<>(field, type, format));
         byField[field] = format;
     }
 }

@@ -1,5 +1,7 @@
 package dev.lockstep.raft.transport.netty.connection;
 
+import dev.lockstep.raft.message.ForwardProposal;
+import dev.lockstep.raft.message.ProposalReply;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.Lane;
 import dev.lockstep.raft.spi.LinkDelay;
@@ -67,6 +69,11 @@ final class OutboundQueue {
 
     /** Whether the last control frame holds envelopes, and can therefore take more. */
     private boolean extendsLastFrame;
+
+    /** Whether the last log frame holds proposals or replies, and can take more of its group. */
+    private boolean lastLogFrameForwards;
+
+    private long lastLogGroup;
 
     /** The rest of a partly written chunk, which must leave before any other frame. */
     private @Nullable ByteBuf remainder;
@@ -151,11 +158,19 @@ final class OutboundQueue {
     }
 
     private boolean offer(Envelope envelope, FrameLane lane, int size) {
-        if (lane == control && extendsLastFrame) {
+        boolean isForwarding =
+                envelope.message() instanceof ForwardProposal
+                        || envelope.message() instanceof ProposalReply;
+        if (lane == control
+                ? extendsLastFrame
+                : isForwarding && lastLogFrameForwards && envelope.group() == lastLogGroup) {
             int added = size - FrameEncoder.HEADER_BYTES;
-            ByteBuf frame = control.reserveInLastFrame(added);
+            ByteBuf frame = lane.reserveInLastFrame(added);
             if (frame != null) {
-                encoder.extend(envelope, frame, control.lastFrame());
+                encoder.extend(envelope, frame, lane.lastFrame());
+                if (lane == log) {
+                    queuedInLog(added);
+                }
                 return true;
             }
         }
@@ -166,13 +181,19 @@ final class OutboundQueue {
         encoder.write(envelope, buffer);
         extendsLastFrame |= lane == control;
         if (lane == log) {
-            if (!batchStarted) {
-                batchStarted = true;
-                batchNanos = System.nanoTime();
-            }
-            window.queued(Lane.LOG, size, batchNanos);
+            lastLogFrameForwards = isForwarding;
+            lastLogGroup = envelope.group();
+            queuedInLog(size);
         }
         return true;
+    }
+
+    private void queuedInLog(int size) {
+        if (!batchStarted) {
+            batchStarted = true;
+            batchNanos = System.nanoTime();
+        }
+        window.queued(Lane.LOG, size, batchNanos);
     }
 
     /**
