@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A reusable encoder that holds one record at a time. It encodes the header and body; an entry's
+ * A reusable encoder that holds one record at a time. It encodes the header and body; a large
  * payload is copied only once, directly into the batch.
  */
 public final class RecordEncoder implements BatchDirectory.Listed {
@@ -82,7 +82,13 @@ public final class RecordEncoder implements BatchDirectory.Listed {
     public RecordEncoder entry(long key, Entry entry) {
         begin(RecordKind.ENTRY, key, entry.term(), entry.index());
         bytes.put(entry.kind().code()).putLong(entry.timestampMillis());
-        return finish(entry.payload());
+        Payload command = entry.payload();
+        if (command.size() > bytes.remaining()) {
+            return finish(command);
+        }
+        command.writeTo(
+                bytes); // one checksum call and one copy into the batch are cheaper than two
+        return finish(Payload.EMPTY);
     }
 
     public RecordEncoder base(long key, LogPosition base) {
@@ -156,10 +162,14 @@ public final class RecordEncoder implements BatchDirectory.Listed {
         payload = newPayload;
         bytes.flip();
         bytes.putInt(0, length());
+        // The checksum covers the length and skips itself, so a copy of the length closes the gap.
+        bytes.putInt(RecordHeader.CHECKSUM_AT, length());
         crc.reset();
-        crc.update(bytes.array(), 0, RecordHeader.CHECKSUM_AT);
-        crc.update(bytes.array(), RecordHeader.KIND_AT, bytes.limit() - RecordHeader.KIND_AT);
-        payload.addTo(crc);
+        crc.update(
+                bytes.array(), RecordHeader.CHECKSUM_AT, bytes.limit() - RecordHeader.CHECKSUM_AT);
+        if (payload.size() > 0) {
+            payload.addTo(crc);
+        }
         checksum = (int) crc.getValue();
         bytes.putInt(RecordHeader.CHECKSUM_AT, checksum);
         return this;
