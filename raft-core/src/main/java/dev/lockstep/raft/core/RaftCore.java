@@ -23,6 +23,7 @@ import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.SnapshotTransfer;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -547,5 +548,12 @@ public final class RaftCore {
     public void freeMemory() {
         state.outbox.shrink();
         state.log.evictAll(evictableIndex());
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    public void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, roles, messages, storage);
+        state.addWorkingSet(set);
+        roles.current().addWorkingSet(set);
     }
 }

@@ -7,6 +7,7 @@ import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.WrittenLog;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -442,5 +443,10 @@ public final class LogView {
             ring[slot(i)] = old[(int) i & (old.length - 1)];
             bytesUpTo[slot(i)] = oldBytes[(int) i & (old.length - 1)];
         }
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    public void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, base, runIndex, runTerm, ring, bytesUpTo);
     }
 }

@@ -31,6 +31,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -491,5 +492,10 @@ public final class Follower extends RoleState {
     @Override
     public void beforeDrain() {
         appends.acknowledge();
+    }
+
+    @Override
+    public void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, timer, announcer, appends, state.knownLeader.hint());
     }
 }

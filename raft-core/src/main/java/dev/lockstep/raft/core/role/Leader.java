@@ -40,6 +40,7 @@ import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import dev.lockstep.raft.model.StateHash;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -689,5 +690,21 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     public void askToCampaign(ReplicaId replica) {
         leases.revoke();
         state.outbox.send(replica, new TimeoutNow(state.terms.current()));
+    }
+
+    @Override
+    public void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(
+                set,
+                this,
+                followers,
+                followers.all(),
+                reconfiguration,
+                reads,
+                readHandler,
+                witnesses,
+                replicator,
+                quiescence);
+        followers.all().forEach(follower -> follower.addWorkingSet(set));
     }
 }

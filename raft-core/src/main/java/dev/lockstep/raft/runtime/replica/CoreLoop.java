@@ -69,12 +69,15 @@ public final class CoreLoop implements CoreScheduler {
 
     private boolean isStepping;
 
+    /** Whether the current batch has so many groups that they do not stay in the CPU's cache. */
+    private boolean isCrowded;
+
     private final Replicas replicas = new Replicas(this);
     private final List<GroupTurn> due = new ArrayList<>();
     private final TaskLists<GroupTurn.Work> tasks = new TaskLists<>();
 
-    /** The loop of each open replica. All loops of a host share one table. */
-    private final GroupTable<CoreLoop> owners;
+    /** The turn of each open replica. All loops of a host share one table. */
+    private final GroupTable<GroupTurn> owners;
 
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
@@ -248,6 +251,10 @@ public final class CoreLoop implements CoreScheduler {
         return shared;
     }
 
+    boolean isCrowded() {
+        return isCrowded;
+    }
+
     HeartbeatTimers heartbeats() {
         return heartbeats;
     }
@@ -260,13 +267,14 @@ public final class CoreLoop implements CoreScheduler {
         return tasks;
     }
 
-    GroupTable<CoreLoop> owners() {
+    GroupTable<GroupTurn> owners() {
         return owners;
     }
 
     /** Returns the host's loop on which the group's replica is open, or null. Thread-safe. */
     public @Nullable CoreLoop ownerOf(long group) {
-        return owners.get(group);
+        GroupTurn turn = owners.get(group);
+        return turn == null ? null : turn.loop();
     }
 
     public Replicas replicas() {
@@ -395,7 +403,11 @@ public final class CoreLoop implements CoreScheduler {
         }
         unflushed = false;
         try {
+            isCrowded = due.size() >= WorkingSet.MIN_TURNS_PER_BATCH;
             for (int i = 0; i < due.size(); i++) {
+                if (isCrowded) {
+                    due.get(i).prefetch();
+                }
                 due.get(i).runTurn();
             }
         } finally {
@@ -449,9 +461,9 @@ public final class CoreLoop implements CoreScheduler {
         if (failureDetector.received(envelope.from().node(), envelope.message())) {
             return;
         }
-        Replica replica = replicas.get(envelope.group());
-        if (replica != null) { // null if the group is not open here
-            replica.messages.arrived(envelope.from(), envelope.message());
+        GroupTurn turn = owners.get(envelope.group());
+        if (turn != null && turn.loop() == this) { // otherwise the group is not open here
+            turn.arrived(envelope.from(), envelope.message());
         }
     }
 

@@ -1,5 +1,8 @@
 package dev.lockstep.raft.runtime.replica;
 
+import dev.lockstep.raft.message.Heartbeat;
+import dev.lockstep.raft.message.Message;
+import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.runtime.logging.Loggers;
 import dev.lockstep.raft.runtime.loop.JvmErrors;
 import dev.lockstep.raft.runtime.loop.TaskLists;
@@ -31,6 +34,9 @@ public final class GroupTurn {
 
     private boolean runsTasks;
     private @Nullable Replica replica;
+
+    /** Null unless the replica has recently shared a batch with many others. */
+    private @Nullable WorkingSet workingSet;
 
     /** Work for one group. Running it on the core loop enqueues it for the group's turn. */
     abstract static class Task implements Runnable, Work {
@@ -127,6 +133,7 @@ public final class GroupTurn {
     /** Sets the replica to drain at the end of each turn, or null for none. */
     void attach(@Nullable Replica open) {
         replica = open;
+        workingSet = null;
         detached = open == null;
     }
 
@@ -136,6 +143,44 @@ public final class GroupTurn {
             due = true;
             host.due(this);
         }
+    }
+
+    /** Loads the replica's objects into the CPU's cache, just before its turn. */
+    void prefetch() {
+        if (workingSet == null && replica != null) {
+            workingSet = new WorkingSet(replica);
+        }
+        if (workingSet != null && !workingSet.prefetch()) {
+            workingSet = null;
+        }
+    }
+
+    /** Frees the list of objects, because the replica is idle or has replaced some of them. */
+    void forgetWorkingSet() {
+        workingSet = null;
+    }
+
+    /** Queues a message for the next turn. Only a heartbeat costs a cache miss on the replica. */
+    void arrived(ReplicaId from, Message message) {
+        Replica open = replica;
+        if (open == null) {
+            return;
+        }
+        if (message instanceof Heartbeat heartbeat) {
+            open.messages.queued(heartbeat);
+        }
+        add(
+                new Task(this) {
+                    @Override
+                    public void perform() {
+                        open.messages.receive(from, message);
+                    }
+                },
+                true);
+    }
+
+    CoreLoop loop() {
+        return host;
     }
 
     /** Runs the turn. The core loop calls this once each time that it is scheduled. */

@@ -44,6 +44,7 @@ import dev.lockstep.raft.spi.LogStore;
 import dev.lockstep.raft.spi.RaftListener;
 import dev.lockstep.raft.spi.RaftMetrics;
 import dev.lockstep.raft.spi.StateMachine;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -546,7 +547,13 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         // A subscriber may wait for any entry.
         long awaited = applier.publishesEvents() ? queued : applyTracker.awaitedIndex();
         boolean expectsMore = core.commitIndex() < core.lastIndex() && !isStopped();
-        if (handoff.endOfTurn(queued, awaited, expectsMore, now)) {
+        long intervalNanos =
+                host.isCrowded()
+                        ? Math.min(
+                                ApplyHandoff.CROWDED_INTERVAL_NANOS,
+                                options.heartbeatInterval().toNanos() / 2)
+                        : ApplyHandoff.INTERVAL_NANOS;
+        if (handoff.endOfTurn(queued, awaited, expectsMore, now, intervalNanos)) {
             handle.applyQueue().start(host.applyWakeups, now);
         }
     }
@@ -715,5 +722,36 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         snapshots.failAll(why);
         writes.releaseMemory();
         admin.failAll(why);
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(
+                set,
+                this,
+                effects,
+                messages,
+                requests,
+                quiescence,
+                throttle,
+                timer,
+                handoff,
+                applyTracker,
+                applier,
+                proposals,
+                view,
+                publisher,
+                logTime,
+                logTime.clock(),
+                handle,
+                handle.applyQueue());
+        core.addWorkingSet(set);
+        memory.addWorkingSet(set);
+        writes.addWorkingSet(set);
+        if (leads()) {
+            Collections.addAll(set, handle.admission(), handle.lifecycle(), sessionExpiry);
+            proposals.addWorkingSet(set);
+            gate.addWorkingSet(set);
+        }
     }
 }

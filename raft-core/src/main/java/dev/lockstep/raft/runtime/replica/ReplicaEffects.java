@@ -209,6 +209,7 @@ final class ReplicaEffects implements Effect.Runner {
             replica.meter.roleChanged();
         }
         role = effect.role();
+        replica.turn.forgetWorkingSet();
         replica.expireSessions(role == Role.LEADER);
         leader = effect.leader();
         replica.proposals.leaderChanged(leader, effect.term(), replica.host.clock().nanoTime());

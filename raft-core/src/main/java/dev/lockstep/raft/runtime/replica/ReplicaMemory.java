@@ -7,6 +7,8 @@ import dev.lockstep.raft.runtime.log.GroupAccount;
 import dev.lockstep.raft.runtime.log.HostLogMemory;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.MemoryUse;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,5 +131,10 @@ final class ReplicaMemory extends EntryCacheLimiter.Account {
         applying.close();
         countAsFollower(0);
         host.cache().closed(this);
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, pinned, applying);
     }
 }

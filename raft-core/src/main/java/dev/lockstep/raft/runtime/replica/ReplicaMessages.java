@@ -58,21 +58,11 @@ final class ReplicaMessages {
 
     // ---- receiving ----
 
-    /** Queues a message for the group's turn. */
-    void arrived(ReplicaId from, Message message) {
-        if (message instanceof Heartbeat heartbeat) {
-            queuedHeartbeats++;
-            newestTerm = heartbeat.term();
-            newestRound = heartbeat.round();
-        }
-        replica.turn.add(
-                new GroupTurn.Task(replica.turn) {
-                    @Override
-                    public void perform() {
-                        receive(from, message);
-                    }
-                },
-                true);
+    /** Records a heartbeat that awaits the group's turn. */
+    void queued(Heartbeat heartbeat) {
+        queuedHeartbeats++;
+        newestTerm = heartbeat.term();
+        newestRound = heartbeat.round();
     }
 
     /**
@@ -86,7 +76,7 @@ final class ReplicaMessages {
                 && newestRound >= heartbeat.round();
     }
 
-    private void receive(ReplicaId from, Message message) {
+    void receive(ReplicaId from, Message message) {
         if (message instanceof Heartbeat heartbeat && isSuperseded(heartbeat)) {
             return;
         }

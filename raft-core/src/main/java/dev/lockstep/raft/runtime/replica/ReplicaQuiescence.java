@@ -44,6 +44,7 @@ public final class ReplicaQuiescence {
             if (quiescent) {
                 connectionVersion = host.replicas().connectionVersion();
                 register();
+                replica.turn().forgetWorkingSet();
                 core.freeMemory(); // all entries are durable and unlikely to be read soon
             } else {
                 unregister();

@@ -10,7 +10,9 @@ import dev.lockstep.raft.model.WrittenLog;
 import dev.lockstep.raft.runtime.log.GroupCommitWriter;
 import dev.lockstep.raft.runtime.log.SyncGate;
 import dev.lockstep.raft.spi.ReplicaWrite;
+import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Submits a replica's log writes, and releases the messages that wait for them. Confined to the
@@ -119,5 +121,10 @@ final class ReplicaWrites extends GroupCommitWriter.Lane {
         acknowledgeRefusal();
         gate.clear();
         replica.step(new Event.Unwritten(log));
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, gate);
     }
 }

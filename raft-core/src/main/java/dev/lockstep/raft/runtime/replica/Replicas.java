@@ -63,7 +63,7 @@ public final class Replicas {
 
     void add(Replica replica) {
         byKey.put(replica.key(), replica);
-        host.owners().put(replica.key(), host);
+        host.owners().put(replica.key(), replica.turn);
         if (room != LogRoom.ENOUGH) {
             replica.spaceChanged(room, diskFull);
         }
@@ -79,7 +79,7 @@ public final class Replicas {
 
     void remove(Replica replica) {
         byKey.remove(replica.key(), replica);
-        host.owners().remove(replica.key(), host);
+        host.owners().remove(replica.key(), replica.turn);
         replica.memory.close();
         replica.loader().close();
     }

@@ -90,7 +90,7 @@ public final class PendingBytes {
      * @param limit the host's limit
      */
     public boolean exceedsShare(long limit) {
-        return host.sum() > limit && get() > limit / Math.max(1, groups.getAsInt());
+        return get() > limit / Math.max(1, groups.getAsInt()) && host.sum() > limit;
     }
 
     /**

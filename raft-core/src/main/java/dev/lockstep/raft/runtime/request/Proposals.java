@@ -17,6 +17,7 @@ import dev.lockstep.raft.runtime.monitor.NoLeaderCause;
 import dev.lockstep.raft.spi.ResultAccount;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -925,5 +926,10 @@ public final class Proposals {
             proposal.forgetPayload(); // the admitted or apply queue may keep it for long
             proposal.releaseBytes();
         }
+    }
+
+    /** Adds the objects that a typical turn uses, so that the host can prefetch them. */
+    public void addWorkingSet(List<@Nullable Object> set) {
+        Collections.addAll(set, this, pendingBytes, forwarded, unfinished, order, stream);
     }
 }
