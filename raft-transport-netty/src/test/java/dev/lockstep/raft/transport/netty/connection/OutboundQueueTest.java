@@ -2,8 +2,10 @@ package dev.lockstep.raft.transport.netty.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.SnapshotChunk;
+import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
@@ -132,6 +134,27 @@ class OutboundQueueTest extends LeakChecked {
         buffer.release();
         assertThat(new Codec().decodeAll(body))
                 .isEqualTo(sent.stream().map(Frame.Data::new).toList());
+        assertThat(queue.queuedBytes()).isZero();
+    }
+
+    @Test
+    void forwardedProposalsShareAFrameOnlyWithinAGroup() throws Exception {
+        OutboundQueue queue = new OutboundQueue(channel, NettyOptions.defaults());
+        List<Frame> sent = new ArrayList<>();
+        for (int id = 0; id < 6; id++) {
+            var forward = new ForwardProposal(1, id, EntryKind.COMMAND, Payload.of(id));
+            Envelope envelope = new Envelope(1 + id / 3, HEARTBEAT.from(), forward);
+            assertThat(queue.offer(envelope)).isTrue();
+            sent.add(new Frame.Data(envelope));
+        }
+        queue.flush();
+        ByteBuf buffer = channel.readOutbound();
+        for (int from = 0; from < sent.size(); from += 3) {
+            byte[] body = new byte[buffer.readInt()];
+            buffer.readBytes(body);
+            assertThat(new Codec().decodeAll(body)).isEqualTo(sent.subList(from, from + 3));
+        }
+        buffer.release();
         assertThat(queue.queuedBytes()).isZero();
     }
 
