@@ -29,8 +29,9 @@ final class OpenSessions {
 
     @Nullable Session find(long index, long nonce) {
         Session found = newest;
-        if (found == null || found.id.index() != index) {
-            found = byIndex.get(index);
+        if (found != null && found.id.index() != index) {
+            // Clients that wait for each result take turns, so the oldest is often next.
+            found = oldest != null && oldest.id.index() == index ? oldest : byIndex.get(index);
         }
         return found != null && found.id.nonce() == nonce ? found : null;
     }

@@ -56,30 +56,22 @@ public final class SessionCommandFormat {
     }
 
     static long sessionIndex(Payload payload) {
-        return longAt(payload, 0);
+        return payload.longAt(0);
     }
 
     static long nonce(Payload payload) {
-        return longAt(payload, 8);
+        return payload.longAt(8);
     }
 
     static long sequence(Payload payload) {
-        return longAt(payload, 16);
+        return payload.longAt(16);
     }
 
     static long lowestUnanswered(Payload payload) {
-        return longAt(payload, 24);
+        return payload.longAt(24);
     }
 
     static Payload command(Payload payload) {
         return payload.from(HEADER_BYTES);
-    }
-
-    private static long longAt(Payload payload, int offset) {
-        long value = 0;
-        for (int i = 0; i < Long.BYTES; i++) {
-            value = (value << 8) | (payload.byteAt(offset + i) & 0xff);
-        }
-        return value;
     }
 }

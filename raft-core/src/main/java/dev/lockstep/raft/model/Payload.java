@@ -3,6 +3,7 @@ package dev.lockstep.raft.model;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.zip.Checksum;
 
 /**
@@ -85,6 +86,24 @@ public final class Payload {
     }
 
     /**
+     * Returns the big-endian long that starts at an index.
+     *
+     * @throws IndexOutOfBoundsException if fewer than eight bytes start there
+     */
+    public long longAt(int index) {
+        Objects.checkFromIndexSize(index, Long.BYTES, size);
+        return (long) intAt(offset + index) << 32
+                | Integer.toUnsignedLong(intAt(offset + index + 4));
+    }
+
+    private int intAt(int at) {
+        return bytes[at] << 24
+                | (bytes[at + 1] & 0xff) << 16
+                | (bytes[at + 2] & 0xff) << 8
+                | (bytes[at + 3] & 0xff);
+    }
+
+    /**
      * Decodes a payload created by {@link #of(long)}.
      *
      * @throws IllegalStateException if the size is not exactly eight bytes
@@ -94,7 +113,7 @@ public final class Payload {
             throw new IllegalStateException(
                     "a long needs exactly 8 bytes, but this payload has " + size);
         }
-        return ByteBuffer.wrap(bytes, offset, size).getLong();
+        return longAt(0);
     }
 
     /** Decodes the bytes as UTF-8. */
