@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With many busy groups, none of them is in the CPU's cache when its turn starts, and the turn
  * would wait for about 70 cache misses, one after another. A loop that reads the objects' headers
- * lets the CPU overlap those misses. Java has no prefetch instruction. The list affects only speed.
+ * lets the CPU overlap those misses. Java has no prefetch instruction.
+ *
+ * <p>The list may be out of date, so it must not include a replaceable object that holds entries or
+ * results: they would stay reachable outside the memory budget.
  */
 final class WorkingSet {
     /** With fewer turns in a batch, the groups stay in the cache. */
