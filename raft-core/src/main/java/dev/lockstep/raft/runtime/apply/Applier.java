@@ -42,6 +42,15 @@ public final class Applier {
     /** A durable state machine commits early once this much of results waits for it. */
     private static final long MAX_UNCOMMITTED_RESULT_BYTES = 1 << 20;
 
+    /**
+     * After this many fast entries in a batch, as many at a time are timed and released from the
+     * pending bytes. Both would otherwise cost more than a fast command does.
+     */
+    private static final int RUN_ENTRIES = 16;
+
+    /** An entry, or a run, is fast below this time. */
+    private static final long FAST_NANOS = 50_000;
+
     private final GroupId group;
     private final GroupLogger log;
     private final StateMachine machine;
@@ -66,8 +75,8 @@ public final class Applier {
     private SessionMemory.@Nullable Share sessionMemory;
     private Runnable requestSnapshot = () -> {};
 
-    /** Whether the entry being applied has reached the state machine. */
-    private boolean machineRan;
+    /** The commands that have reached the state machine since the clock was last read. */
+    private int untimedCommands;
 
     /** Set after a failure. The state machine is not called again. */
     private volatile boolean stopped;
@@ -360,6 +369,8 @@ public final class Applier {
         }
         nextIndex = entries.get(entries.size() - 1).index() + 1;
         long startNanos = clock.nanoTime();
+        int fastEntries = 0;
+        int runEnd = -1;
         for (int i = from; i < entries.size() && !stopped; i++) {
             Proposal proposal = batch.waiting.length == 0 ? null : batch.waiting[i];
             boolean pauses =
@@ -381,8 +392,20 @@ public final class Applier {
                 return;
             }
             batch.current = i;
+            if (i > runEnd && fastEntries >= RUN_ENTRIES && mayStartRun()) {
+                runEnd = Math.min(i + RUN_ENTRIES, entries.size()) - 1;
+                Proposal.releaseBytes(batch.waiting, i, runEnd + 1);
+            }
+            int commands = untimedCommands;
             applyEntry(entries.get(i), proposal, batch);
-            startNanos = recordCost(startNanos);
+            if (untimedCommands > commands) {
+                load.ran();
+            }
+            if (i >= runEnd) {
+                long endNanos = recordCost(startNanos);
+                fastEntries = endNanos - startNanos < FAST_NANOS ? fastEntries + 1 : 0;
+                startNanos = endNanos;
+            }
             load.reached(entries.get(i).index());
             appliedIndex = stopped ? appliedIndex : Math.max(appliedIndex, entries.get(i).index());
         }
@@ -394,6 +417,11 @@ public final class Applier {
             events.applied(appliedIndex);
             listener.applied(entries.get(entries.size() - 1).index());
         }
+    }
+
+    /** Returns whether neither a commit nor a pause is likely to interrupt a run of entries. */
+    private boolean mayStartRun() {
+        return durable == null && load.resultSize().bytes() == 0;
     }
 
     private void publishSessions() {
@@ -416,12 +444,12 @@ public final class Applier {
         return endNanos;
     }
 
-    /** Records the time of an entry, including its callbacks, and returns when it ended. */
+    /** Records the time of the untimed entries, with their callbacks, and returns the time. */
     private long recordCost(long startNanos) {
         long now = clock.nanoTime();
-        if (machineRan) {
-            machineRan = false;
-            load.applied(now - startNanos, now);
+        if (untimedCommands > 0) {
+            load.applied(now - startNanos, untimedCommands, now);
+            untimedCommands = 0;
         } else {
             load.progressed(now);
         }
@@ -442,7 +470,7 @@ public final class Applier {
         if (durable != null && durable.holds(entry.index())) {
             return durable.replayResult(entry);
         }
-        machineRan = true;
+        untimedCommands++;
         Payload answer = orEmpty(collector.apply(machine, commandOf(entry, command)));
         if (durable != null) {
             durable.recordResult(entry, answer);
@@ -455,7 +483,7 @@ public final class Applier {
      * method, so the JIT compiler can omit its allocation.
      */
     private void runAndDiscard(Entry entry) {
-        machineRan = true;
+        untimedCommands++;
         int size = orEmpty(collector.apply(machine, commandOf(entry, entry.payload()))).size();
         load.resultSize().record(size);
     }

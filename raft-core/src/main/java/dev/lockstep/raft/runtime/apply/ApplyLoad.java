@@ -32,6 +32,13 @@ public final class ApplyLoad {
     private volatile long commands;
     private volatile long spentNanos;
 
+    /** The number of commands when they were last timed. Read only after {@link #commands}. */
+    private long timedCommands;
+
+    // Confined to the core loop.
+    private long seenCommands;
+    private long seenNanos;
+
     private volatile long commitNanos;
     private volatile boolean capturing;
 
@@ -69,19 +76,24 @@ public final class ApplyLoad {
     }
 
     /**
-     * Records a command. Its cost includes waiting for the thread, but no more than if the thread
+     * Records commands. Their cost includes waiting for the thread, but no more than if the thread
      * were shared evenly, so a slow neighbor does not make a fast state machine look slow.
      */
-    void applied(long nanos, long nowNanos) {
+    void applied(long nanos, int count, long nowNanos) {
         long forGroups = Math.min(waitedNanos, competitors * nanos);
         long forQueries = Math.min(queriedNanos, nanos);
         waitedNanos -= forGroups;
         queriedNanos -= forQueries;
         long total = nanos + forGroups + forQueries;
-        cost.record(total, nowNanos);
+        cost.record(total, count, nowNanos);
+        timedCommands = commands;
         SPENT.lazySet(this, spentNanos + total);
-        COMMANDS.lazySet(this, commands + 1);
         progressed(nowNanos);
+    }
+
+    /** Counts a command, which is timed by a later {@link #applied}. */
+    void ran() {
+        COMMANDS.lazySet(this, commands + 1);
     }
 
     /**
@@ -96,6 +108,20 @@ public final class ApplyLoad {
     /** Returns whether pending work is progressing, or has not yet taken unusually long. */
     public boolean isBusy(long nowNanos) {
         return nowNanos - busyUntilNanos < 0;
+    }
+
+    /**
+     * Like {@link #isBusy}, and also true while a run of commands that are timed together makes
+     * progress. Called by the core loop alone, at least once per heartbeat while work is pending.
+     */
+    public boolean isBusyOrAdvancing(long nowNanos) {
+        long count = commands;
+        if (count != seenCommands) {
+            seenCommands = count;
+            seenNanos = nowNanos;
+        }
+        return isBusy(nowNanos)
+                || (count > timedCommands && nowNanos - seenNanos < CALL_GRACE_NANOS);
     }
 
     boolean isBusyCapturing(long nowNanos) {

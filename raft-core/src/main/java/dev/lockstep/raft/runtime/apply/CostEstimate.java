@@ -38,8 +38,13 @@ final class CostEstimate {
     private volatile long sampledNanos;
 
     void record(long callNanos, long nowNanos) {
-        sampleNanos += callNanos;
-        sampleCalls++;
+        record(callNanos, 1, nowNanos);
+    }
+
+    /** Records several calls that were timed together. */
+    void record(long totalNanos, int calls, long nowNanos) {
+        sampleNanos += totalNanos;
+        sampleCalls += calls;
         if (sampleNanos >= SAMPLE_NANOS) {
             fullSamples = Math.min(SAMPLES, fullSamples + 1);
         } else if (sampleCalls < maxCalls) {

@@ -629,7 +629,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         if (core.role() == Role.LEADER
                 && core.appliedIndex() < core.commitIndex()
                 && now >= nextBusyReportNanos
-                && handle.applyQueue().load().isBusy(now)) {
+                && handle.applyQueue().load().isBusyOrAdvancing(now)) {
             nextBusyReportNanos = now + options.heartbeatInterval().toNanos() / 2;
             step(new Event.Applying());
         }

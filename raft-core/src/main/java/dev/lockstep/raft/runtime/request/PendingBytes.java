@@ -51,8 +51,17 @@ public final class PendingBytes {
 
     /** Like {@link #add}, and returns the previous weight. */
     public long getAndAdd(long bytes) {
+        return update(Long.signum(bytes), bytes);
+    }
+
+    /** Removes several requests, given their total weight. */
+    void remove(int requests, long bytes) {
+        long unused = update(-requests, -bytes);
+    }
+
+    private long update(long requests, long bytes) {
         host.add(bytes);
-        long change = ((long) Long.signum(bytes) << WEIGHT_BITS) + bytes;
+        long change = (requests << WEIGHT_BITS) + bytes;
         long before = OWN.getAndAdd(this, change);
         if (account != null
                 && GroupAccount.wholeUnits(heapBytes(before))
