@@ -496,6 +496,6 @@ public final class Follower extends RoleState {
 
     @Override
     public void addWorkingSet(List<@Nullable Object> set) {
-        Collections.addAll(set, this, timer, announcer, appends, state.knownLeader.hint());
+        Collections.addAll(set, this, timer, announcer, appends);
     }
 }

@@ -233,8 +233,6 @@ public final class RaftState {
                 knownLeader,
                 knownLeader.replica(),
                 configurations,
-                configurations.current(),
-                configurations.membership(),
                 disk,
                 corrupt,
                 compaction,
@@ -242,6 +240,9 @@ public final class RaftState {
                 snapshots,
                 notifier,
                 histories);
+        if (!configurations.isEmpty()) {
+            Collections.addAll(set, configurations.current(), configurations.membership());
+        }
         health.disk.addWorkingSet(set);
         log.addWorkingSet(set);
         commits.addWorkingSet(set);

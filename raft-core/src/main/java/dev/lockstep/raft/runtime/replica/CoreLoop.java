@@ -405,9 +405,6 @@ public final class CoreLoop implements CoreScheduler {
         try {
             isCrowded = due.size() >= WorkingSet.MIN_TURNS_PER_BATCH;
             for (int i = 0; i < due.size(); i++) {
-                if (isCrowded) {
-                    due.get(i).prefetch();
-                }
                 due.get(i).runTurn();
             }
         } finally {

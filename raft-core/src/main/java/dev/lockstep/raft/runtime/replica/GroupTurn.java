@@ -146,7 +146,7 @@ public final class GroupTurn {
     }
 
     /** Loads the replica's objects into the CPU's cache, just before its turn. */
-    void prefetch() {
+    private void prefetch() {
         if (workingSet == null && replica != null) {
             workingSet = new WorkingSet(replica);
         }
@@ -186,6 +186,13 @@ public final class GroupTurn {
     /** Runs the turn. The core loop calls this once each time that it is scheduled. */
     void runTurn() {
         TaskLists<Work> tasks = host.tasks();
+        if (host.isCrowded()) {
+            try {
+                prefetch();
+            } catch (RuntimeException e) { // the turn does not depend on it
+                log.bug(LOG, "Prefetching group {} failed; this is a bug", e);
+            }
+        }
         runsTasks = true;
         while (first != TaskLists.NONE) {
             int slot = first;
