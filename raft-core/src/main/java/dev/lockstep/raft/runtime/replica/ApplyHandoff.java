@@ -9,9 +9,6 @@ final class ApplyHandoff {
     /** A few round trips within a data center. */
     static final long INTERVAL_NANOS = 4_000_000;
 
-    /** Several commands of each group, when many groups share the loop. */
-    static final long CROWDED_INTERVAL_NANOS = 50_000_000;
-
     private long startedIndex;
     private long startedNanos;
 
@@ -21,19 +18,13 @@ final class ApplyHandoff {
      * @param queuedIndex the last index of the queued batches
      * @param awaitedIndex the last index that a request or subscriber awaits
      * @param expectsMore whether the log has uncommitted entries, so that another turn will follow
-     * @param intervalNanos the least time between starts that no request awaits
      */
-    boolean endOfTurn(
-            long queuedIndex,
-            long awaitedIndex,
-            boolean expectsMore,
-            long nowNanos,
-            long intervalNanos) {
+    boolean endOfTurn(long queuedIndex, long awaitedIndex, boolean expectsMore, long nowNanos) {
         if (queuedIndex == startedIndex) {
             return false;
         }
         long sinceNanos = nowNanos - startedNanos;
-        boolean startedRecently = sinceNanos >= 0 && sinceNanos < intervalNanos;
+        boolean startedRecently = sinceNanos >= 0 && sinceNanos < INTERVAL_NANOS;
         if (awaitedIndex > startedIndex || !expectsMore || !startedRecently) {
             startedIndex = queuedIndex;
             startedNanos = nowNanos;

@@ -547,13 +547,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         // A subscriber may wait for any entry.
         long awaited = applier.publishesEvents() ? queued : applyTracker.awaitedIndex();
         boolean expectsMore = core.commitIndex() < core.lastIndex() && !isStopped();
-        long intervalNanos =
-                host.isCrowded()
-                        ? Math.min(
-                                ApplyHandoff.CROWDED_INTERVAL_NANOS,
-                                options.heartbeatInterval().toNanos() / 2)
-                        : ApplyHandoff.INTERVAL_NANOS;
-        if (handoff.endOfTurn(queued, awaited, expectsMore, now, intervalNanos)) {
+        if (handoff.endOfTurn(queued, awaited, expectsMore, now)) {
             handle.applyQueue().start(host.applyWakeups, now);
         }
     }

@@ -13,11 +13,7 @@ class ApplyHandoffTest {
     private final ApplyHandoff handoff = new ApplyHandoff();
 
     private void endOfTurn(long queued, long awaited, boolean expectsMore, long nowNanos) {
-        starts +=
-                handoff.endOfTurn(
-                                queued, awaited, expectsMore, nowNanos, ApplyHandoff.INTERVAL_NANOS)
-                        ? 1
-                        : 0;
+        starts += handoff.endOfTurn(queued, awaited, expectsMore, nowNanos) ? 1 : 0;
     }
 
     @BeforeEach
