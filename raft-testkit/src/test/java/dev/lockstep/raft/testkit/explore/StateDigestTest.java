@@ -103,7 +103,9 @@ class StateDigestTest {
             throws IllegalAccessException {
         String name = field.getDeclaringClass().getSimpleName() + "." + field.getName();
         Object value = field.get(owner);
-        boolean unused = value instanceof long[] && live.core().last().index() == 0;
+        boolean unused =
+                value instanceof long[] numbers
+                        && (numbers.length == 0 || live.core().last().index() == 0);
         if (unused || MAY_DIFFER.contains(name)) {
             return;
         }
