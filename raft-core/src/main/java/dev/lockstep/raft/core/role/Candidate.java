@@ -160,6 +160,9 @@ public final class Candidate extends RoleState {
             state.health.elections.voteArrived();
             if (!preVote) {
                 tally.record(from, reply.granted());
+                if (!reply.granted() && !tally.canWinWith(state.env::isReachable)) {
+                    state.health.elections.electionLost();
+                }
                 conclude();
             }
         } else if (message instanceof AppendEntries

@@ -48,6 +48,13 @@ public final class ElectionBackoff {
         }
     }
 
+    /** Ends the delay if the refusals came promptly: the disks have recovered from a hang. */
+    public void electionLost() {
+        if (votedNanos != NO_ELECTION && env.now() - votedNanos < env.electionTimeoutNanos() / 2) {
+            delayNanos = 0;
+        }
+    }
+
     public void leaderElected() {
         votedNanos = NO_ELECTION;
         awaitsDisk = false;
