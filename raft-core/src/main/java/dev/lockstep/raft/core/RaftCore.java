@@ -330,6 +330,22 @@ public final class RaftCore {
                 : -1;
     }
 
+    /** Sets whether drains may defer small appends to followers that no commit needs. */
+    public void mayDeferAppends(boolean now) {
+        state.env.mayDeferAppends(now);
+    }
+
+    /**
+     * Returns when deferred appends need an {@link Event.Wake}, or {@link #NO_DEADLINE} if the last
+     * drain deferred none. It is not part of {@link #deadlineNanos}, because it moves with every
+     * commit and is rarely reached.
+     */
+    public long deferralDeadlineNanos() {
+        return roles.current() instanceof Leader leading && roles.fault() == null
+                ? leading.deferralDeadlineNanos()
+                : NO_DEADLINE;
+    }
+
     /** Returns the latest time passed to {@link #step} or the constructor. */
     public long nowNanos() {
         return state.env.now();

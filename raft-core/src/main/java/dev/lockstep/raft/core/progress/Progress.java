@@ -20,10 +20,16 @@ public final class Progress {
     /** The value of {@link #promisedUntilNanos()} when there is no lease promise. */
     public static final long NEVER = Long.MIN_VALUE;
 
+    /** An index that no follower can exceed, so that {@link #omitHeartbeat} omits nothing. */
+    public static final long OMIT_NONE = Long.MAX_VALUE;
+
     private static final int MAX_DOUBLINGS = 4;
 
     /** Bounds the age of what only a heartbeat response reports, such as the election priority. */
     private static final byte MAX_OMITTED_HEARTBEATS = 3;
+
+    /** How long {@link #suspendDeferral} lasts: ten seconds with default options. */
+    private static final byte UNDEFERRED_HEARTBEATS = 100;
 
     public final ReplicaId replica;
 
@@ -97,6 +103,15 @@ public final class Progress {
 
     /** The number of heartbeats that appends may still replace. */
     private byte omittable;
+
+    /** Whether the follower's latest progress came after the commit of those entries. */
+    private boolean trailing;
+
+    /** Whether the last drain kept entries from this follower to send them in a larger append. */
+    private boolean deferred;
+
+    /** The heartbeat intervals that are left of {@link #suspendDeferral}. */
+    private byte undeferredHeartbeats;
 
     public Progress(ReplicaId replica, long next, long nowNanos) {
         this.replica = replica;
@@ -214,13 +229,43 @@ public final class Progress {
      * @param round the round that the heartbeat would carry, on which reads and leases depend
      */
     public boolean omitHeartbeat(long earlierIndex, long commit, long round) {
+        // Deferred entries leave now, and the append before them was acknowledged.
+        boolean appendFollows = deferred && window.isEmpty() && earlierIndex != OMIT_NONE;
         boolean omit =
                 omittable > 0
-                        && match > earlierIndex
-                        && sentCommit >= commit
+                        && (appendFollows || (match > earlierIndex && sentCommit >= commit))
                         && confirmedRound == round;
         omittable = (byte) (omit ? omittable - 1 : 0);
         return omit;
+    }
+
+    /** Records whether the follower's latest progress was not needed for a commit. */
+    public void trails(boolean now) {
+        trailing = now;
+    }
+
+    /** Has all entries sent at once for a while, whether or not commits need this follower. */
+    public void suspendDeferral() {
+        undeferredHeartbeats = UNDEFERRED_HEARTBEATS;
+    }
+
+    public void heartbeatDue() {
+        trailing &= deferred; // after a pause in the writes, all followers compete again
+        undeferredHeartbeats = (byte) Math.max(0, undeferredHeartbeats - 1);
+    }
+
+    /** Returns whether the leader may collect entries before it sends them to this follower. */
+    public boolean allowsDeferral() {
+        return trailing && !probing && undeferredHeartbeats == 0;
+    }
+
+    public void deferred(boolean now) {
+        deferred = now;
+    }
+
+    /** Returns whether the follower lacks entries only because the leader has deferred them. */
+    public boolean isDeferred() {
+        return deferred;
     }
 
     public void health(long millis) {

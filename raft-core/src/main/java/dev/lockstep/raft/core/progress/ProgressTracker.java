@@ -269,6 +269,19 @@ public final class ProgressTracker implements Iterable<Progress> {
                 });
     }
 
+    /**
+     * Returns false if a quorum needs a follower and none has an uncommitted entry. That is cheaper
+     * to rule out than {@link #reached} is to compute.
+     */
+    public boolean mayCommitMore() {
+        for (int i = 0; i < all.size(); i++) {
+            if (all.get(i).match() > commits.committed()) {
+                return true;
+            }
+        }
+        return configurations.membership().voters().size() == 1;
+    }
+
     /** Returns whether the leader and the followers on these hosts form a quorum. */
     public boolean reachesQuorum(Predicate<NodeId> hosts) {
         return reached(1, follower -> hosts.test(follower.replica.node()) ? 1 : 0) > 0;

@@ -28,6 +28,9 @@ public final class Replicator {
     private final ProgressTracker followers;
     private final WitnessReplication witnesses;
 
+    /** When the deferred entries leave at the latest; no deadline while there are none. */
+    private long deferredUntilNanos = Environment.NO_DEADLINE;
+
     public Replicator(
             Environment env,
             TermState terms,
@@ -47,8 +50,86 @@ public final class Replicator {
         this.witnesses = witnesses;
     }
 
+    /** Sends each follower the entries that it lacks. */
+    public void replicate() {
+        List<Progress> all = followers.all();
+        for (int i = 0; i < all.size(); i++) {
+            replicateTo(all.get(i));
+        }
+        deferredUntilNanos = Environment.NO_DEADLINE;
+    }
+
+    /**
+     * Like {@link #replicate}, but defers small appends to the followers that commits do not need.
+     * A later drain sends those entries in one append, which saves both hosts a turn per entry.
+     */
+    public void replicateToQuorum() {
+        List<Progress> all = followers.all();
+        boolean anyDeferred = false;
+        for (int i = 0; i < all.size(); i++) {
+            Progress follower = all.get(i);
+            if (isDeferrable(follower)) {
+                follower.deferred(true);
+                anyDeferred = true;
+            } else {
+                replicateTo(follower);
+            }
+        }
+        if (!anyDeferred) {
+            deferredUntilNanos = Environment.NO_DEADLINE;
+            return;
+        }
+        deferredUntilNanos = Math.min(deferredUntilNanos, env.now() + Batching.MAX_DEFERRAL_NANOS);
+        if (deferralDeadlineNanos() <= env.now() || !isSentToQuorum()) {
+            replicate();
+        }
+    }
+
+    /**
+     * Returns when the deferred entries must leave, or {@link Environment#NO_DEADLINE} if there are
+     * none. That is early if another follower is late with its acknowledgement, so that a follower
+     * that turns slow does not hold up commits.
+     */
+    public long deferralDeadlineNanos() {
+        long deadline = deferredUntilNanos;
+        if (deadline != Environment.NO_DEADLINE) {
+            List<Progress> all = followers.all();
+            for (int i = 0; i < all.size(); i++) {
+                if (!all.get(i).isDeferred()) {
+                    deadline = Math.min(deadline, all.get(i).latency.overdueNanos());
+                }
+            }
+        }
+        return deadline;
+    }
+
+    /** Makes the next drain send the entries that are deferred now. */
+    public void endDeferral() {
+        if (deferredUntilNanos != Environment.NO_DEADLINE) {
+            deferredUntilNanos = env.now();
+        }
+    }
+
+    private boolean isSentToQuorum() {
+        return followers.reached(log.lastIndex(), this::sentIndex) == log.lastIndex();
+    }
+
+    private boolean isDeferrable(Progress follower) {
+        return follower.allowsDeferral()
+                && log.caches(follower.next())
+                && log.bytesFrom(follower.next()) < Batching.MAX_DEFERRED_BYTES
+                && follower.canSend(env.options());
+    }
+
+    /** Returns the last index that the follower can be expected to acknowledge. */
+    private long sentIndex(Progress follower) {
+        return followers.isDisconnected(follower) ? 0 : follower.next() - 1;
+    }
+
     /** Sends the entries that the follower lacks, as far as its window allows. */
-    public void replicateTo(Progress follower) {
+    private void replicateTo(Progress follower) {
+        boolean wasDeferred = follower.isDeferred();
+        follower.deferred(false);
         if (follower.next() <= log.base().index()) {
             role.offerSnapshot(follower.replica);
             return;
@@ -65,6 +146,9 @@ public final class Replicator {
                 }
                 sendEntries(follower, log.cached(from, end, env.options().maxAppendBytes()));
             } else {
+                if (wasDeferred) {
+                    follower.suspendDeferral(); // the cache does not keep entries for long enough
+                }
                 follower.loading(from);
                 outbox.add(new Effect.Load(from, env.options().maxAppendBytes()));
             }

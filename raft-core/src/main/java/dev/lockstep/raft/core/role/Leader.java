@@ -54,9 +54,6 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     /** Heartbeats are omitted only if an election timeout has at least this many intervals. */
     private static final int MIN_INTERVALS_TO_OMIT = 8;
 
-    /** An index that no follower can exceed, so that every follower gets its heartbeat. */
-    private static final long OMIT_NONE = Long.MAX_VALUE;
-
     private final ProgressTracker followers;
     private final Reconfiguration reconfiguration;
     private final ReadQueue reads = new ReadQueue();
@@ -73,7 +70,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     /** When the last heartbeats were due, and the last index at that time. */
     private long heartbeatSentNanos;
 
-    private long heartbeatIndex = OMIT_NONE;
+    private long heartbeatIndex = Progress.OMIT_NONE;
 
     /** When a heartbeat last carried {@code cutOff}, which only another heartbeat clears. */
     private long cutOffNanos = Progress.NEVER;
@@ -253,7 +250,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onDeadline() {
         nextHeartbeatNanos = state.env.now() + heartbeatIntervalNanos();
-        long omitAfterIndex = mayOmitHeartbeats() ? heartbeatIndex : OMIT_NONE;
+        long omitAfterIndex = mayOmitHeartbeats() ? heartbeatIndex : Progress.OMIT_NONE;
         heartbeatSentNanos = state.env.now();
         heartbeatIndex = state.log.lastIndex();
         if (followers.silenceNanos() >= state.env.stretchedTimeoutNanos()) {
@@ -264,10 +261,12 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             transfer.abort();
             transfer = null;
         }
+        replicator.endDeferral();
         long timeoutNanos = state.env.stretchedTimeoutNanos() / 2;
         List<Progress> all = followers.all();
         for (int i = 0; i < all.size(); i++) {
             Progress follower = all.get(i);
+            follower.heartbeatDue();
             if (follower.isStuck(state.env.now(), timeoutNanos)) {
                 follower.probeAgain();
             } else if (state.env.isReachable(follower.replica.node())) {
@@ -522,6 +521,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     @Override
     public void onMessage(ReplicaId from, Message message) {
         if (message instanceof ForwardProposal forward) {
+            noteClient(from);
             if (forward.isUrgent()) {
                 onProposeUrgent(new Ticket(from, forward.id()), forward.payload());
             } else {
@@ -530,6 +530,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         } else if (message instanceof StateReport report) {
             comparison().report(from, report.hash());
         } else if (message instanceof RequestReadIndex request) {
+            noteClient(from);
             onRead(new Ticket(from, request.id()), request.byLease());
         } else if (message instanceof AppendEntries
                 || message instanceof Heartbeat
@@ -556,11 +557,22 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         }
     }
 
+    /** A client on a follower's host may wait there for any entry. */
+    private void noteClient(ReplicaId host) {
+        Progress follower = followers.of(host);
+        if (follower != null) {
+            follower.suspendDeferral();
+        }
+    }
+
     private void onResponse(Progress follower, Message message) {
         follower.heard(state.env.now());
         if (message instanceof AppendAccepted accepted) {
             follower.health(accepted.stalledMillis());
             if (accepted.match() <= state.log.lastIndex()) {
+                if (accepted.match() > follower.match()) {
+                    follower.trails(accepted.match() <= state.commits.committed());
+                }
                 follower.accepted(accepted.match(), state.env.now());
                 advanceCommit();
             }
@@ -626,8 +638,9 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
     public boolean awaitsDisk() {
         return state.disk.durableIndex() < state.log.lastIndex()
                 && (witnesses.areNeeded()
-                        || followers.reached(state.log.lastIndex(), Progress::match)
-                                > state.commits.committed());
+                        || (followers.mayCommitMore()
+                                && followers.reached(state.log.lastIndex(), Progress::match)
+                                        > state.commits.committed()));
     }
 
     @Override
@@ -642,14 +655,14 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
             return;
         }
         if (readHandler.startRound()) {
-            sendHeartbeats(OMIT_NONE);
+            sendHeartbeats(Progress.OMIT_NONE);
         }
         readHandler.completeReads(); // a new membership may need fewer responses
         witnesses.updateLimit();
-        List<Progress> all = followers.all();
-        for (int i = 0; i < all.size(); i++) {
-            Progress follower = all.get(i);
-            replicator.replicateTo(follower);
+        if (state.env.mayDeferAppends() && isIdle() && !witnesses.areNeeded() && !awaitsDisk()) {
+            replicator.replicateToQuorum();
+        } else {
+            replicator.replicate();
         }
         if (transfer != null && transfer.advance(reconfiguration.hasPendingRequest())) {
             askToCampaign(transfer.target());
@@ -663,7 +676,7 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
      * disk counts like any other.
      */
     private void advanceCommit() {
-        if (state.commits.committed() == state.log.lastIndex()) {
+        if (state.commits.committed() == state.log.lastIndex() || !followers.mayCommitMore()) {
             return;
         }
         long held = followers.reached(state.disk.durableIndex(), Progress::match);
@@ -712,11 +725,23 @@ public final class Leader extends RoleState implements Reconfiguration.Leadershi
         followers.all().forEach(follower -> follower.addWorkingSet(set));
     }
 
+    void sendDeferredAppends() {
+        if (deferralDeadlineNanos() != Environment.NO_DEADLINE) {
+            replicator.replicate();
+        }
+    }
+
+    public long deferralDeadlineNanos() {
+        return replicator.deferralDeadlineNanos();
+    }
+
     /** Returns whether only a commit can depend on a follower's next acknowledgement. */
     public boolean hasSentEverything() {
         List<Progress> all = followers.all();
         for (int i = 0; i < all.size(); i++) {
-            if (all.get(i).isProbing() || all.get(i).next() <= state.log.lastIndex()) {
+            Progress follower = all.get(i);
+            if (follower.isProbing()
+                    || (follower.next() <= state.log.lastIndex() && !follower.isDeferred())) {
                 return false;
             }
         }

@@ -78,6 +78,11 @@ final class LogRetention {
         stateBytes = bytes;
     }
 
+    /** Sends the deferred entries, whose followers would need a snapshot after a compaction. */
+    void beforeCompaction() {
+        role.sendDeferredAppends();
+    }
+
     /** Follows the followers' progress, and returns whether one no longer needs the log. */
     boolean update() {
         boolean released = false;

@@ -200,6 +200,7 @@ public final class SnapshotTaker {
     }
 
     private void compactLog(long snapshot) {
+        retention.beforeCompaction();
         boolean unusedReleased = retention.update();
         long needed = retention.compactionLimit(snapshot, dropTail);
         retaining = needed < snapshot;

@@ -28,6 +28,7 @@ public final class Environment {
     private long wallMillis;
     private long logMillis;
     private int slowdown = 1;
+    private boolean mayDeferAppends;
 
     public Environment(RecoveredReplica recovered, RaftOptions options, long seed, long nowNanos) {
         this.self = recovered.id();
@@ -65,6 +66,15 @@ public final class Environment {
     /** Returns how long a peer may be silent. Leases and promises must never depend on it. */
     public long stretchedTimeoutNanos() {
         return slowdown * electionTimeoutNanos();
+    }
+
+    /** Returns whether the host is so busy that it prefers fewer, larger appends. */
+    public boolean mayDeferAppends() {
+        return mayDeferAppends;
+    }
+
+    public void mayDeferAppends(boolean now) {
+        mayDeferAppends = now;
     }
 
     public SplittableRandom random() {

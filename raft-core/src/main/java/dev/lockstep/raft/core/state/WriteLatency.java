@@ -61,6 +61,14 @@ public final class WriteLatency {
         return Math.max(waiting, Math.max(lastNanos, averageNanos));
     }
 
+    /**
+     * Returns when the write that is being timed has taken twice the average, or {@link
+     * Environment#NO_DEADLINE} if there is none.
+     */
+    public long overdueNanos() {
+        return timed == 0 ? Environment.NO_DEADLINE : startedNanos + 2 * averageNanos;
+    }
+
     /** Returns whether a timed write completed at or after the given time. */
     public boolean isMeasuredSince(long nanos) {
         return completedNanos >= nanos;

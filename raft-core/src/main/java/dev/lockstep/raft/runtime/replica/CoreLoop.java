@@ -50,6 +50,9 @@ public final class CoreLoop implements CoreScheduler {
     /** The most mailbox tasks that run before effects are drained. */
     private static final int BATCH = 1024;
 
+    /** How long a batch with many writes counts, because small batches come between large ones. */
+    private static final long MANY_WRITES_NANOS = 25_000_000;
+
     private final Clock clock;
     private final Transport transport;
     private final RaftMetrics metrics;
@@ -74,6 +77,9 @@ public final class CoreLoop implements CoreScheduler {
     /** Whether the current batch has so many groups that they do not stay in the CPU's cache. */
     private boolean hasManyTurns;
 
+    private int writesInBatch;
+    private long manyWritesUntilNanos = Long.MIN_VALUE;
+
     private final Prefetcher prefetcher = new Prefetcher();
     private final Arrivals arrivals = new Arrivals(this);
 
@@ -87,7 +93,7 @@ public final class CoreLoop implements CoreScheduler {
     /** Whether queued messages await {@link #endOfBatch}. Confined to the transport's loop. */
     private boolean hasUnannouncedMessages;
 
-    private final HeartbeatTimers heartbeats = new HeartbeatTimers(this);
+    private final SharedTimers sharedTimers = new SharedTimers(this);
     final ApplyWakeups applyWakeups = new ApplyWakeups();
     private final TimerBarrier timerBarrier = new TimerBarrier(this);
 
@@ -272,8 +278,13 @@ public final class CoreLoop implements CoreScheduler {
         return hasManyTurns;
     }
 
-    HeartbeatTimers heartbeats() {
-        return heartbeats;
+    /** Returns whether many groups have just written in one batch. Heartbeats do not count. */
+    boolean hasManyWrites(long nowNanos) {
+        return nowNanos < manyWritesUntilNanos;
+    }
+
+    SharedTimers sharedTimers() {
+        return sharedTimers;
     }
 
     TimerBarrier timerBarrier() {
@@ -358,6 +369,9 @@ public final class CoreLoop implements CoreScheduler {
     }
 
     void write(GroupCommitWriter.Job job) {
+        if (++writesInBatch >= Prefetcher.MIN_GROUPS) {
+            manyWritesUntilNanos = job.queuedNanos() + MANY_WRITES_NANOS;
+        }
         if (writer != null) {
             writer.add(job);
         }
@@ -435,6 +449,7 @@ public final class CoreLoop implements CoreScheduler {
         }
         int taken = due.size();
         due.clear();
+        writesInBatch = 0;
         if (writer != null) {
             writer.flush();
         }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Wakes a replica at its earliest deadline. Deadlines usually move later; the existing timer then
  * fires early once and is set again. Confined to the core loop.
  */
-final class DeadlineTimer extends GroupTurn.Task {
+final class DeadlineTimer extends GroupTurn.Task implements SharedTimers.Listener {
     private final Replica replica;
     private long setNanos = Long.MAX_VALUE;
 
@@ -30,7 +30,7 @@ final class DeadlineTimer extends GroupTurn.Task {
             cancel();
             setNanos = deadlineNanos;
             if (isHeartbeat) {
-                replica.turn().loop().heartbeats().add(deadlineNanos, this);
+                replica.turn().loop().sharedTimers().add(deadlineNanos, this);
             } else {
                 own = replica.turn().loop().at(deadlineNanos, this);
             }
@@ -38,7 +38,8 @@ final class DeadlineTimer extends GroupTurn.Task {
     }
 
     /** Schedules the wakeup, unless another deadline has replaced this one. */
-    void reached(long deadlineNanos) {
+    @Override
+    public void reached(long deadlineNanos) {
         if (deadlineNanos == setNanos) {
             run();
         }

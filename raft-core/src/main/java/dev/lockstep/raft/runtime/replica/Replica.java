@@ -109,6 +109,9 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
     /** Null until this replica has led. */
     private @Nullable SessionExpiry sessionExpiry;
 
+    /** Null until this replica has deferred an append. */
+    private @Nullable DeferralTimer deferralTimer;
+
     private boolean closed;
 
     // The latest reading of both clocks.
@@ -626,6 +629,8 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         memory.beforeDrain();
         reportBusy(now);
         requests.expire(now);
+        // A subscriber on a follower's host may wait for any entry.
+        core.mayDeferAppends(loop.hasManyWrites(now) && !applier.publishesEvents());
         offerAndRunEffects(now);
         if (core.commitIndex() > applyTracker.submittedIndex() || memory.awaitsStateMachine()) {
             applyTracker.awaitSubmitted();
@@ -644,6 +649,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
             updateSlowdown(now); // timers return to normal as soon as the peers do
         }
         arm(requestDeadline);
+        armDeferral(now);
         writes.endOfTurn(messages.isThrottling() || memory.awaitsDisk());
         view.noLeaderCause(NoLeaderCause.of(core, view, loop.replicas().connections()));
     }
@@ -770,6 +776,16 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         timer.setFor(deadline, leads() && deadline == wakeNanos);
     }
 
+    private void armDeferral(long now) {
+        long deadline = core.deferralDeadlineNanos();
+        if (deferralTimer == null && deadline != RaftCore.NO_DEADLINE) {
+            deferralTimer = new DeferralTimer(this, turn);
+        }
+        if (deferralTimer != null) {
+            deferralTimer.setFor(deadline, now);
+        }
+    }
+
     // ---- halting and closing ----
 
     void failIfHalted() {
@@ -874,7 +890,7 @@ public final class Replica implements AdminCoordinator.Owner, SnapshotOwner {
         memory.addWorkingSet(set);
         writes.addWorkingSet(set);
         if (leads()) {
-            Collections.addAll(set, handle.lifecycle(), sessionExpiry);
+            Collections.addAll(set, handle.lifecycle(), sessionExpiry, deferralTimer);
             handle.admission().addWorkingSet(set);
         }
     }

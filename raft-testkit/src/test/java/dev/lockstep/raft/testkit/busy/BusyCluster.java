@@ -2,6 +2,7 @@ package dev.lockstep.raft.testkit.busy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.lockstep.raft.message.AppendAccepted;
 import dev.lockstep.raft.model.GroupId;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.NotDone;
@@ -47,6 +48,7 @@ final class BusyCluster {
     static final long LATENCY_NANOS = 5 * MILLI;
 
     private static final long REQUEST_INTERVAL_NANOS = 40 * MILLI;
+    private static final long LEADER_INTERVAL_NANOS = 17 * MILLI;
 
     final VirtualTime time = new VirtualTime(11);
     final SimulatedNetwork network = new SimulatedNetwork(time, MessageCodec.BY_REFERENCE);
@@ -81,7 +83,7 @@ final class BusyCluster {
         await(onAll(0, RaftGroup::awaitReady), 5_000 * MILLI);
         await(onLeaders(transferTo(0)), 1_000 * MILLI);
         await(onAll(0, RaftGroup::awaitReady), 1_000 * MILLI);
-        hosts.forEach(host -> host.turns = host.crowdedTurns = 0);
+        hosts.forEach(host -> host.turns = host.crowdedTurns = host.acknowledgements = 0);
     }
 
     private void sent(Envelope envelope) {
@@ -89,6 +91,7 @@ final class BusyCluster {
         for (Host host : hosts) {
             if (host.node.equals(envelope.from().node())) {
                 host.countTurn(envelope.group());
+                host.acknowledgements += envelope.message() instanceof AppendAccepted ? 1 : 0;
             }
         }
     }
@@ -144,6 +147,14 @@ final class BusyCluster {
         }
     }
 
+    /** Like {@link #load}, on host 0 only, with one write per group and round. */
+    void loadLeaders(long nanos) {
+        for (long passed = 0; passed < nanos; passed += LEADER_INTERVAL_NANOS) {
+            time.runFor(LEADER_INTERVAL_NANOS);
+            clients.forEach(client -> client.write(hosts.get(0)));
+        }
+    }
+
     /** Waits without load until every replica has applied the whole log of its group. */
     void awaitConvergence(long limitNanos) {
         BooleanSupplier converged = () -> clients.stream().allMatch(Client::hasConverged);
@@ -161,6 +172,7 @@ final class BusyCluster {
         final List<RaftGroup> groups = new ArrayList<>();
         long turns;
         long crowdedTurns;
+        long acknowledgements;
 
         private final List<Counter> counters = new ArrayList<>();
         private final SimulatedDisk disk;
@@ -203,6 +215,14 @@ final class BusyCluster {
                 counters.add(counter);
                 groups.add(host.open(client.id.name(), safety.watch(client.id, node, counter)));
             }
+        }
+
+        void pause() {
+            process.pause();
+        }
+
+        void resume() {
+            process.resume();
         }
 
         void losePower() {

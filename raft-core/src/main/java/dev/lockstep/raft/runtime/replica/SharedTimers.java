@@ -7,19 +7,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Lets all leaders whose heartbeats are due at the same time share one timer of the event loop. The
- * deadlines are near, so nothing is ever cancelled. Confined to the core loop.
+ * Lets all leaders with the same deadline, such as that of their heartbeats, share one timer of the
+ * event loop. The deadlines are near, so nothing is ever cancelled. Confined to the core loop.
  */
-final class HeartbeatTimers {
+final class SharedTimers {
     private final CoreLoop loop;
-    private final Map<Long, List<DeadlineTimer>> byDeadline = new HashMap<>();
+    private final Map<Long, List<Listener>> byDeadline = new HashMap<>();
 
-    HeartbeatTimers(CoreLoop loop) {
+    /** Is told on the core loop of each deadline for which it was added. */
+    interface Listener {
+        void reached(long deadlineNanos);
+    }
+
+    SharedTimers(CoreLoop loop) {
         this.loop = loop;
     }
 
-    void add(long deadlineNanos, DeadlineTimer timer) {
-        List<DeadlineTimer> due = byDeadline.get(deadlineNanos);
+    void add(long deadlineNanos, Listener timer) {
+        List<Listener> due = byDeadline.get(deadlineNanos);
         if (due == null) {
             due = new ArrayList<>();
             byDeadline.put(deadlineNanos, due);
@@ -29,7 +34,7 @@ final class HeartbeatTimers {
     }
 
     private void fire(long deadlineNanos) {
-        List<DeadlineTimer> due = byDeadline.remove(deadlineNanos);
+        List<Listener> due = byDeadline.remove(deadlineNanos);
         if (due != null) {
             due.forEach(timer -> timer.reached(deadlineNanos));
         }
