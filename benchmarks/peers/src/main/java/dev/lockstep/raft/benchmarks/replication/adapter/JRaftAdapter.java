@@ -38,6 +38,12 @@ final class JRaftAdapter implements Adapter {
         // Bolt fails requests above the high water mark, which large commands exceed by default.
         System.setProperty("bolt.channel_write_buf_low_water_mark", Integer.toString(8 << 20));
         System.setProperty("bolt.channel_write_buf_high_water_mark", Integer.toString(16 << 20));
+        if (config.groups() > 1) {
+            // A task that the shared pool rejects stops its group.
+            System.setProperty("jraft.closure.threadpool.size.max", "2048");
+            // Bolt closes a connection whose own heartbeats take more than a second.
+            System.setProperty("bolt.tcp.heartbeat.switch", "false");
+        }
         peers = config.mapNodes(i -> new PeerId(NodeConfig.LOOPBACK, config.advertisedPort(i)));
         counters = Counter.perGroup(config);
         if (config.groups() > 1) {
@@ -78,6 +84,7 @@ final class JRaftAdapter implements Adapter {
             options.setSharedVoteTimer(true);
             options.setSharedStepDownTimer(true);
             options.setSharedSnapshotTimer(true);
+            options.setRpcDefaultTimeout(config.peerElectionTimeoutMillis());
             // The default rings of 256 groups would fill the heap.
             options.getRaftOptions().setDisruptorBufferSize(1_024);
         }

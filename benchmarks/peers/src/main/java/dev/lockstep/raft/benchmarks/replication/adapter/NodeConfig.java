@@ -50,7 +50,7 @@ public record NodeConfig(
 
     /** The peers send heartbeats per group. For many groups, their usual rate saturates a CPU. */
     int peerElectionTimeoutMillis() {
-        return groups > 16 ? 5 * ELECTION_TIMEOUT_MILLIS : ELECTION_TIMEOUT_MILLIS;
+        return groups > 16 ? 20 * ELECTION_TIMEOUT_MILLIS : ELECTION_TIMEOUT_MILLIS;
     }
 
     String address(int node) {

@@ -100,6 +100,8 @@ final class RatisAdapter implements Adapter {
         // The default cache would take much of the heap.
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         if (config.groups() > 1) {
+            // An append that times out is sent again, which adds to the overload.
+            RaftServerConfigKeys.Rpc.setRequestTimeout(properties, timeout.multiply(3));
             // Each group has a direct write buffer, which must hold the largest append.
             RaftServerConfigKeys.Log.Appender.setBufferByteLimit(
                     properties, SizeInBytes.valueOf("512KB"));
