@@ -4,6 +4,7 @@ import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.core.event.Ticket;
 import dev.lockstep.raft.core.progress.PeerReport;
+import dev.lockstep.raft.core.progress.Progress;
 import dev.lockstep.raft.core.role.Leader;
 import dev.lockstep.raft.core.role.LeaderQuiescence;
 import dev.lockstep.raft.core.role.RaftState;
@@ -319,8 +320,8 @@ public final class RaftCore {
 
     /**
      * Returns the index up to which an {@link AppendAccepted} would emit no effect, or -1. Such a
-     * message may be deferred until just before the next event, which only raises the estimates of
-     * that follower's latency.
+     * message may be deferred until just before the next event, which raises the estimates of that
+     * follower's latency, and can postpone the deferral of appends to it.
      */
     public long redundantAckIndex() {
         return roles.current() instanceof Leader leading
@@ -331,8 +332,13 @@ public final class RaftCore {
     }
 
     /** Sets whether drains may defer small appends to followers that no commit needs. */
-    public void mayDeferAppends(boolean now) {
-        state.env.mayDeferAppends(now);
+    public void mayDeferAppends(boolean allowed) {
+        state.env.mayDeferAppends(allowed);
+    }
+
+    /** Makes a leader send all entries at once for a while, starting with the next drain. */
+    public void suspendDeferral() {
+        roles.followers().forEach(Progress::suspendDeferral);
     }
 
     /**

@@ -2,6 +2,7 @@ package dev.lockstep.raft.core;
 
 import static dev.lockstep.raft.core.CoreProbe.OPTIONS;
 import static dev.lockstep.raft.core.CoreProbe.id;
+import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
@@ -15,9 +16,11 @@ import dev.lockstep.raft.message.ForwardProposal;
 import dev.lockstep.raft.message.Heartbeat;
 import dev.lockstep.raft.message.HeartbeatReply;
 import dev.lockstep.raft.message.InstallSnapshot;
+import dev.lockstep.raft.message.ReadIndexReply;
 import dev.lockstep.raft.message.RequestReadIndex;
 import dev.lockstep.raft.model.Entry;
 import dev.lockstep.raft.model.EntryKind;
+import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
 import java.time.Duration;
@@ -92,6 +95,34 @@ class DeferredAppendTest {
         assertThat(appendsTo(leader, 3)).isEmpty();
         leader.passTime(1);
         assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
+    }
+
+    @Test
+    void deferralEndsWhenTheOtherFollowerStopsInTheMiddleOfAPipeline() {
+        CoreProbe leader = busyLeader(OPTIONS);
+        leader.propose(1);
+        leader.propose(2);
+        leader.syncAll();
+        leader.passTime(ROUND_TRIP_NANOS);
+        leader.receive(2, new AppendAccepted(TERM, 3));
+        assertThat(appendsTo(leader, 3)).isEmpty();
+
+        leader.passTime(2 * ROUND_TRIP_NANOS);
+        assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L, 4L));
+    }
+
+    @Test
+    void appendsToAWitnessAreNotDeferred() {
+        Membership members = Membership.ofVoters(List.of(id(1), id(2), witness(3)));
+        CoreProbe leader = CoreProbe.leader(members, TERM);
+        leader.core.mayDeferAppends(true);
+        for (int i = 0; i < 3; i++) {
+            commitWith(leader, 2);
+            assertThat(isDeferring(leader)).isFalse();
+            leader.event(
+                    new Event.Received(
+                            witness(3), new AppendAccepted(TERM, leader.core.lastIndex())));
+        }
     }
 
     @Test
@@ -180,6 +211,13 @@ class DeferredAppendTest {
         commitWith(leader, 2);
         leader.receive(3, new RequestReadIndex(TERM, 1, false));
         assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
+        long round = leader.sentTo(2, Heartbeat.class).get(0).round();
+        leader.receive(2, new HeartbeatReply(TERM, round));
+        assertThat(leader.sentTo(3, ReadIndexReply.class)).hasSize(1);
+        leader.receive(3, new AppendAccepted(TERM, 3));
+
+        leader.propose(1);
+        assertThat(appendsTo(leader, 3)).containsExactly(List.of(4L));
     }
 
     @Test
@@ -194,6 +232,15 @@ class DeferredAppendTest {
         }
         commitWith(leader, 2);
         assertThat(isDeferring(leader)).isTrue();
+    }
+
+    @Test
+    void hostCanSuspendTheDeferral() {
+        CoreProbe leader = busyLeader(OPTIONS);
+        commitWith(leader, 2);
+        leader.core.suspendDeferral();
+        leader.drain();
+        assertThat(appendsTo(leader, 3)).containsExactly(List.of(3L));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package dev.lockstep.raft.core.progress;
 
 import dev.lockstep.raft.core.log.IndexQueue;
+import dev.lockstep.raft.core.state.Environment;
 import dev.lockstep.raft.core.state.Health;
 import dev.lockstep.raft.core.state.WriteLatency;
 import dev.lockstep.raft.model.Entry;
@@ -240,8 +241,8 @@ public final class Progress {
     }
 
     /** Records whether the follower's latest progress was not needed for a commit. */
-    public void trails(boolean now) {
-        trailing = now;
+    public void trails(boolean value) {
+        trailing = value;
     }
 
     /** Has all entries sent at once for a while, whether or not commits need this follower. */
@@ -259,8 +260,17 @@ public final class Progress {
         return trailing && !probing && undeferredHeartbeats == 0;
     }
 
-    public void deferred(boolean now) {
-        deferred = now;
+    /**
+     * Returns when the awaited acknowledgement has taken twice as long as usual, if there is one.
+     */
+    public long overdueNanos() {
+        return window.isEmpty() && !probeSent
+                ? Environment.NO_DEADLINE
+                : waitingSinceNanos + 2 * latency.averageNanos();
+    }
+
+    public void deferred(boolean value) {
+        deferred = value;
     }
 
     /** Returns whether the follower lacks entries only because the leader has deferred them. */

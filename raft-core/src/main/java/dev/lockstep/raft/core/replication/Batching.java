@@ -7,7 +7,7 @@ import dev.lockstep.raft.model.RaftOptions;
  * Decides whether an append is large enough to send. With few messages in flight any size is, so a
  * single command is not delayed. The minimum grows with the number in flight, so a deep pipeline
  * carries full batches rather than small ones that each cost the follower a write and a sync.
- * Deferred entries are sent after the next acknowledgement.
+ * Smaller appends wait for the next acknowledgement.
  */
 final class Batching {
     /** The number of in-flight appends that may have any size. */

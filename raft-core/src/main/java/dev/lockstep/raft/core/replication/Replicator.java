@@ -96,7 +96,7 @@ public final class Replicator {
             List<Progress> all = followers.all();
             for (int i = 0; i < all.size(); i++) {
                 if (!all.get(i).isDeferred()) {
-                    deadline = Math.min(deadline, all.get(i).latency.overdueNanos());
+                    deadline = Math.min(deadline, all.get(i).overdueNanos());
                 }
             }
         }
@@ -116,6 +116,7 @@ public final class Replicator {
 
     private boolean isDeferrable(Progress follower) {
         return follower.allowsDeferral()
+                && !follower.replica.isWitness()
                 && log.caches(follower.next())
                 && log.bytesFrom(follower.next()) < Batching.MAX_DEFERRED_BYTES
                 && follower.canSend(env.options());

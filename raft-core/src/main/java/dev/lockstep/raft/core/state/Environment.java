@@ -73,8 +73,8 @@ public final class Environment {
         return mayDeferAppends;
     }
 
-    public void mayDeferAppends(boolean now) {
-        mayDeferAppends = now;
+    public void mayDeferAppends(boolean allowed) {
+        mayDeferAppends = allowed;
     }
 
     public SplittableRandom random() {

@@ -46,7 +46,7 @@ public final class WriteLatency {
         averageNanos = 0;
     }
 
-    long averageNanos() {
+    public long averageNanos() {
         return averageNanos;
     }
 
@@ -59,14 +59,6 @@ public final class WriteLatency {
     public long highNanos(long nowNanos) {
         long waiting = timed == 0 ? 0 : nowNanos - startedNanos;
         return Math.max(waiting, Math.max(lastNanos, averageNanos));
-    }
-
-    /**
-     * Returns when the write that is being timed has taken twice the average, or {@link
-     * Environment#NO_DEADLINE} if there is none.
-     */
-    public long overdueNanos() {
-        return timed == 0 ? Environment.NO_DEADLINE : startedNanos + 2 * averageNanos;
     }
 
     /** Returns whether a timed write completed at or after the given time. */

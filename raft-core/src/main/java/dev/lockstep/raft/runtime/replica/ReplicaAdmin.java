@@ -111,6 +111,8 @@ final class ReplicaAdmin {
 
     /** Counts the members, excluding this leader and witnesses, that have persisted the index. */
     private int countCopies(long index) {
+        core.suspendDeferral(); // the caller may be waiting for every follower
+        handle.turn().schedule();
         return CopyCountRequests.count(replica.peers(), handle.view().configuration(), index);
     }
 
