@@ -3,7 +3,7 @@ package dev.lockstep.raft.core;
 import static dev.lockstep.raft.core.CoreProbe.ELECTION_NANOS;
 import static dev.lockstep.raft.core.CoreProbe.HEARTBEAT_NANOS;
 import static dev.lockstep.raft.core.CoreProbe.id;
-import static dev.lockstep.raft.core.CoreProbe.members;
+import static dev.lockstep.raft.core.CoreProbe.nodes;
 import static dev.lockstep.raft.core.CoreProbe.witness;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,11 +13,7 @@ import dev.lockstep.raft.message.RequestPreVote;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
-import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import java.util.ArrayList;
@@ -29,14 +25,12 @@ import org.junit.jupiter.api.Test;
 
 /** Bootstrap of one replica, step by step. {@link BootstrapTest} covers whole clusters. */
 class BootstrapStepsTest {
-    private static final List<NodeId> NODES = members(3).stream().map(ReplicaId::node).toList();
-
     private static Founding incomplete(ReplicaId... voters) {
         return new Founding(new UUID(5, 5), Membership.ofVoters(List.of(voters)), false);
     }
 
     private static void receiveRecord(CoreProbe probe, ReplicaId from, Founding founding) {
-        probe.event(new Event.Received(from, new FoundingState(NODES, founding, true)));
+        probe.receive(from, new FoundingState(nodes(3), founding, true));
     }
 
     /** Returns server 1, which has created the bootstrap record. No peer has confirmed it yet. */
@@ -104,22 +98,11 @@ class BootstrapStepsTest {
 
     @Test
     void soleInitialVoterCompletesAnInterruptedBootstrapAfterARestart() {
-        CoreDriver alone =
-                new CoreDriver(
-                        RaftOptions.defaults(),
-                        new RecoveredReplica(
-                                id(1),
-                                incomplete(id(1)),
-                                HardState.INITIAL,
-                                null,
-                                LogPosition.ZERO,
-                                List.of(),
-                                0,
-                                0,
-                                List.of()),
-                        List.of(id(1).node()));
+        SimDisk disk = new SimDisk(incomplete(id(1)), HardState.INITIAL, List.of());
+        CoreProbe alone = CoreProbe.recover(id(1), disk, nodes(1));
+        alone.syncAll();
         assertThat(alone.core.role()).isEqualTo(Role.FOUNDING);
-        alone.wake();
+        alone.event(Event.Wake.INSTANCE);
         assertThat(alone.core.role()).isEqualTo(Role.FOLLOWER);
     }
 

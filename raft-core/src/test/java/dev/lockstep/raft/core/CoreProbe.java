@@ -19,15 +19,17 @@ import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
+import dev.lockstep.raft.model.SnapshotMeta;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
  * Drives one core, normally server 1, as the runtime does. Writes become durable and time passes
@@ -59,10 +61,18 @@ public final class CoreProbe extends DefaultEffectRunner {
     }
 
     private CoreProbe(ReplicaId self, int servers, SimDisk disk, RaftOptions options) {
+        this(self, disk, nodes(servers), List.of(), options);
+    }
+
+    private CoreProbe(
+            ReplicaId self,
+            SimDisk disk,
+            List<NodeId> nodes,
+            List<NodeId> others,
+            RaftOptions options) {
         this.disk = disk;
-        this.nodes = members(servers).stream().map(ReplicaId::node).toList();
-        RecoveredReplica recovered = disk.recovered(self);
-        core = new RaftCore(recovered, nodes, options, 42, now);
+        this.nodes = nodes;
+        core = new RaftCore(disk.recovered(self), nodes, others, options, 42, now);
         core.drainEffects(this);
     }
 
@@ -82,6 +92,10 @@ public final class CoreProbe extends DefaultEffectRunner {
         return ids;
     }
 
+    static List<NodeId> nodes(int servers) {
+        return members(servers).stream().map(ReplicaId::node).toList();
+    }
+
     public static Entry entry(long term, long index) {
         return new Entry(term, index, EntryKind.COMMAND, 0, Payload.of(term * 1_000 + index));
     }
@@ -97,6 +111,10 @@ public final class CoreProbe extends DefaultEffectRunner {
             entries.add(entry(terms[i], first + i));
         }
         return entries;
+    }
+
+    static List<Entry> entries(long term, long first, long last) {
+        return LongStream.rangeClosed(first, last).mapToObj(index -> entry(term, index)).toList();
     }
 
     public static LogPosition at(long term, long index) {
@@ -115,10 +133,32 @@ public final class CoreProbe extends DefaultEffectRunner {
         return new CoreProbe(servers, new SimDisk(founding, hardState, log(logTerms)), options);
     }
 
+    /** The disk of a bootstrapped replica of three, with that term, no vote, and that log. */
+    static SimDisk diskOf(long term, List<Entry> log) {
+        return new SimDisk(founding(3), new HardState(term, null), log);
+    }
+
+    /** Server 1 of three, recovered from a disk that the test has prepared. */
+    static CoreProbe recover(RaftOptions options, SimDisk disk) {
+        return new CoreProbe(3, disk, options);
+    }
+
+    /** Any replica, on a host that knows these initial voters and other hosts. */
+    static CoreProbe recover(
+            ReplicaId self, SimDisk disk, List<NodeId> initialVoters, NodeId... others) {
+        return new CoreProbe(self, disk, initialVoters, List.of(others), OPTIONS);
+    }
+
+    /** Server 1 of three in term 1, with entries of that term and a snapshot of the first ones. */
+    static CoreProbe compacted(long snapshotIndex, long lastIndex) {
+        SimDisk disk = diskOf(1, entries(1, 1, lastIndex));
+        disk.compact(new SnapshotMeta(at(1, snapshotIndex), 0, founding(3).initial(), 0));
+        return recover(OPTIONS, disk);
+    }
+
     /** Server 2 of three, recovered with that term, no vote, and that log. */
     static CoreProbe secondServer(long term, long... logTerms) {
-        SimDisk disk = new SimDisk(founding(3), new HardState(term, null), log(logTerms));
-        return new CoreProbe(id(2), 3, disk, OPTIONS);
+        return new CoreProbe(id(2), 3, diskOf(term, log(logTerms)), OPTIONS);
     }
 
     /** Server 1 of three as a witness, recovered with that term, no vote, and that log. */
@@ -154,13 +194,7 @@ public final class CoreProbe extends DefaultEffectRunner {
     /** The leader of {@code term}, with all writes durable and its output so far discarded. */
     static CoreProbe leader(RaftOptions options, int servers, long term, long... logTerms) {
         CoreProbe probe = follower(options, servers, new HardState(term - 1, null), logTerms);
-        probe.campaign();
-        probe.syncAll();
-        probe.forAllOthers(new VoteReply(term, true), servers / 2);
-        probe.syncAll();
-        if (probe.core.role() != Role.LEADER) {
-            throw new AssertionError("no leader but " + probe.core.role());
-        }
+        probe.elect();
         probe.sent();
         probe.effects();
         return probe;
@@ -222,6 +256,17 @@ public final class CoreProbe extends DefaultEffectRunner {
         return this;
     }
 
+    /** Wins the election of the next term, with all writes durable. */
+    void elect() {
+        campaign();
+        syncAll();
+        forAllOthers(new VoteReply(core.term(), true), nodes.size() / 2);
+        syncAll();
+        if (core.role() != Role.LEADER) {
+            throw new AssertionError("no leader but " + core.role());
+        }
+    }
+
     // ---- input ----
 
     /** One event without a drain after it. */
@@ -239,7 +284,11 @@ public final class CoreProbe extends DefaultEffectRunner {
     }
 
     void receive(int from, Message message) {
-        event(new Event.Received(id(from), message));
+        receive(id(from), message);
+    }
+
+    void receive(ReplicaId from, Message message) {
+        event(new Event.Received(from, message));
     }
 
     void append(int from, long term, LogPosition previous, List<Entry> entries, long commit) {
@@ -261,6 +310,14 @@ public final class CoreProbe extends DefaultEffectRunner {
         }
         now += nanos;
         event(Event.Wake.INSTANCE);
+    }
+
+    /** Passes time to each of the core's next deadlines, and makes the writes of each durable. */
+    void passDeadlines(int count) {
+        for (int i = 0; i < count; i++) {
+            passTime(Math.max(0, core.deadlineNanos() - now));
+            syncAll();
+        }
     }
 
     void jumpWall(long millis) {
@@ -326,22 +383,27 @@ public final class CoreProbe extends DefaultEffectRunner {
 
     /** Takes the sent messages of a kind, for all recipients. */
     <T extends Message> List<T> sent(Class<T> kind) {
-        return take(kind, null);
+        return take(kind, to -> true);
     }
 
     <T extends Message> List<T> sentTo(int server, Class<T> kind) {
-        return take(kind, id(server));
+        return sentTo(id(server), kind);
     }
 
     <T extends Message> List<T> sentTo(ReplicaId replica, Class<T> kind) {
-        return take(kind, replica);
+        return take(kind, replica::equals);
     }
 
-    private <T extends Message> List<T> take(Class<T> kind, ReplicaId to) {
+    /** Takes the messages of a kind for any replica on that node. */
+    <T extends Message> List<T> sentTo(NodeId node, Class<T> kind) {
+        return take(kind, to -> to.node().equals(node));
+    }
+
+    private <T extends Message> List<T> take(Class<T> kind, Predicate<ReplicaId> to) {
         List<T> found = new ArrayList<>();
         for (Iterator<Effect.Send> all = sent.iterator(); all.hasNext(); ) {
             Effect.Send send = all.next();
-            if (kind.isInstance(send.message()) && (to == null || to.equals(send.to()))) {
+            if (kind.isInstance(send.message()) && to.test(send.to())) {
                 found.add(kind.cast(send.message()));
                 all.remove();
             }

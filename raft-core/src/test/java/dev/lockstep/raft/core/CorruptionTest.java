@@ -1,5 +1,16 @@
 package dev.lockstep.raft.core;
 
+import static dev.lockstep.raft.core.CoreProbe.ELECTION_NANOS;
+import static dev.lockstep.raft.core.CoreProbe.HEARTBEAT_NANOS;
+import static dev.lockstep.raft.core.CoreProbe.OPTIONS;
+import static dev.lockstep.raft.core.CoreProbe.at;
+import static dev.lockstep.raft.core.CoreProbe.diskOf;
+import static dev.lockstep.raft.core.CoreProbe.entries;
+import static dev.lockstep.raft.core.CoreProbe.entry;
+import static dev.lockstep.raft.core.CoreProbe.id;
+import static dev.lockstep.raft.core.CoreProbe.log;
+import static dev.lockstep.raft.core.CoreProbe.members;
+import static dev.lockstep.raft.core.SimDisk.CORRUPTION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
@@ -21,234 +32,169 @@ import dev.lockstep.raft.message.SnapshotChunk;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.message.VoteReply;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
-import dev.lockstep.raft.model.Fault;
-import dev.lockstep.raft.model.Founding;
-import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.SnapshotId;
 import dev.lockstep.raft.model.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** Repair of a corrupt log by an entry copy, a snapshot, a later leader or a repeated read. */
 class CorruptionTest {
-    private static final RaftOptions OPTIONS = RaftOptions.defaults();
-    private static final Fault CORRUPTION = new Fault(Fault.Code.LOG_CORRUPT, "a file, an offset");
-    private static final Membership THREE =
-            Membership.ofVoters(List.of(CoreDriver.N1, CoreDriver.N2, CoreDriver.N3));
+    private static final Membership THREE = Membership.ofVoters(members(3));
     private static final long TERM = 3;
 
-    /** N1 with the log 1:1 to 1:3 and 2:4 to 2:6, in which the given entries are corrupt. */
-    private static CoreDriver corrupt(LogPosition... positions) {
-        return replica(List.of(at(1, 1), at(2, 4)), 6, List.of(positions));
-    }
-
-    private static CoreDriver replica(
-            List<LogPosition> terms, long lastIndex, List<LogPosition> corrupt) {
-        return new CoreDriver(
-                OPTIONS,
-                new RecoveredReplica(
-                        CoreDriver.N1,
-                        new Founding(new UUID(9, 9), THREE, true),
-                        new HardState(TERM, null),
-                        null,
-                        LogPosition.ZERO,
-                        terms,
-                        lastIndex,
-                        0,
-                        List.of(),
-                        corrupt,
-                        CORRUPTION,
-                        null),
-                List.of(CoreDriver.N1.node(), CoreDriver.N2.node(), CoreDriver.N3.node()));
+    /** Server 1 with the log 1:1 to 1:3 and 2:4 to 2:6, in which the given entries are corrupt. */
+    private static CoreProbe corrupt(LogPosition... positions) {
+        SimDisk disk = diskOf(TERM, log(1, 1, 1, 2, 2, 2));
+        disk.corrupt = List.of(positions);
+        return CoreProbe.recover(OPTIONS, disk);
     }
 
     /** An intact replica whose entries are all of term 1 and committed. */
-    private static CoreDriver committed(RaftOptions options, long lastIndex) {
-        CoreDriver driver = new CoreDriver(options, 1, List.of(at(1, 1)), lastIndex);
-        driver.receive(CoreDriver.N2, new AppendEntries(1, at(1, lastIndex), List.of(), lastIndex));
-        driver.drain();
-        return driver;
+    private static CoreProbe committed(long lastIndex) {
+        CoreProbe probe = CoreProbe.recover(OPTIONS, diskOf(1, entries(1, 1, lastIndex)));
+        probe.append(2, 1, at(1, lastIndex), List.of(), lastIndex);
+        probe.syncAll();
+        return probe;
     }
 
-    /** N1 with the log 1:41 to 1:50, whose base snapshot is lost. */
-    private static CoreDriver withoutBaseSnapshot() {
-        return new CoreDriver(
-                OPTIONS,
-                new RecoveredReplica(
-                        CoreDriver.N1,
-                        new Founding(new UUID(9, 9), THREE, true),
-                        new HardState(TERM, null),
-                        null,
-                        at(1, 40),
-                        List.of(at(1, 41)),
-                        50,
-                        0,
-                        List.of(),
-                        List.of(),
-                        CORRUPTION,
-                        null),
-                List.of(CoreDriver.N1.node(), CoreDriver.N2.node(), CoreDriver.N3.node()));
+    /** Server 1 with the log 1:41 to 1:50, whose base snapshot is lost. */
+    private static CoreProbe withoutBaseSnapshot() {
+        SimDisk disk = diskOf(TERM, entries(1, 1, 50));
+        disk.compact(meta(at(1, 40)));
+        disk.loseSnapshots();
+        return CoreProbe.recover(OPTIONS, disk);
     }
 
-    private static LogPosition at(long term, long index) {
-        return new LogPosition(term, index);
+    private static void receiveAndSync(CoreProbe probe, int from, Message message) {
+        probe.receive(from, message);
+        probe.syncAll();
     }
 
-    private static Entry entry(long term, long index) {
-        return new Entry(term, index, EntryKind.COMMAND, index, Payload.of("e" + index));
+    private static void append(
+            CoreProbe probe, LogPosition previous, long commit, Entry... entries) {
+        receiveAndSync(probe, 2, new AppendEntries(TERM, previous, List.of(entries), commit));
     }
 
-    private static List<Entry> entries(long from, long until) {
-        return LongStream.rangeClosed(from, until).mapToObj(index -> entry(1, index)).toList();
-    }
-
-    private static List<Effect> receive(CoreDriver driver, ReplicaId from, Message message) {
-        driver.receive(from, message);
-        return driver.drain();
-    }
-
-    private static List<Effect> append(
-            CoreDriver driver, LogPosition previous, long commit, Entry... entries) {
-        return receive(
-                driver, CoreDriver.N2, new AppendEntries(TERM, previous, List.of(entries), commit));
+    private static SnapshotMeta meta(LogPosition position) {
+        return new SnapshotMeta(position, 0, THREE, 0);
     }
 
     private static SnapshotId file(LogPosition position) {
         return new SnapshotId(position, 10, 1);
     }
 
-    /** The leader, N2, offers its snapshot and sends it in one chunk. */
-    private static void fetch(CoreDriver driver, LogPosition position) {
-        driver.receive(
-                CoreDriver.N2,
-                new InstallSnapshot(driver.core.term(), position, position.index(), CoreDriver.N2));
-        driver.receive(
-                CoreDriver.N2, new SnapshotChunk(file(position), 0, Payload.of("0123456789")));
+    private static SnapshotChunk onlyChunk(LogPosition position) {
+        return new SnapshotChunk(file(position), 0, Payload.of("0123456789"));
     }
 
-    private static void received(CoreDriver driver, LogPosition position) {
-        driver.step(
-                new Event.Snapshots(
-                        new SnapshotEvent.Received(
-                                file(position), new SnapshotMeta(position, 0, THREE, 0))));
+    /** The leader, server 2, offers its snapshot and sends it in one chunk. */
+    private static void fetch(CoreProbe probe, LogPosition position) {
+        probe.receive(2, new InstallSnapshot(probe.core.term(), position, position.index(), id(2)));
+        probe.receive(2, onlyChunk(position));
     }
 
-    private static boolean isRepaired(CoreDriver driver) {
-        List<Effect.Warned> warnings = CoreDriver.only(Effect.Warned.class, driver.effects);
+    private static void received(CoreProbe probe, LogPosition position) {
+        probe.event(
+                new Event.Snapshots(new SnapshotEvent.Received(file(position), meta(position))));
+    }
+
+    /** Takes the warnings, of which there must be a new one, and tells whether the last clears. */
+    private static boolean isRepaired(CoreProbe probe) {
+        List<Effect.Warned> warnings = probe.effects(Effect.Warned.class);
         assertThat(warnings).isNotEmpty();
         return warnings.get(warnings.size() - 1).fault() == null;
     }
 
-    private static List<Entry> copies(List<Effect> effects) {
-        return CoreDriver.only(Effect.Persist.class, effects).stream()
+    private static List<Entry> copies(CoreProbe probe) {
+        return probe.effects(Effect.Persist.class).stream()
                 .flatMap(persist -> persist.copies().stream())
                 .toList();
     }
 
-    private static List<SnapshotTask> work(List<Effect> effects) {
-        return CoreDriver.only(Effect.Snapshots.class, effects).stream()
-                .map(Effect.Snapshots::work)
-                .toList();
+    private static List<SnapshotTask> work(CoreProbe probe) {
+        return probe.effects(Effect.Snapshots.class).stream().map(Effect.Snapshots::work).toList();
+    }
+
+    private static List<Long> loads(CoreProbe probe) {
+        return probe.effects(Effect.Load.class).stream().map(Effect.Load::from).toList();
     }
 
     // ---- a lost base snapshot ----
 
     @Test
     void replicaWithoutItsBaseSnapshotVotesByPositionButNeitherCampaignsNorAcknowledges() {
-        CoreDriver driver = withoutBaseSnapshot();
-        assertThat(isRepaired(driver)).isFalse();
-        for (int i = 0; i < 50; i++) {
-            driver.wake();
-            driver.drain();
-        }
-        driver.receive(CoreDriver.N2, new TimeoutNow(TERM));
-        driver.drain();
-        assertThat(driver.core.term()).as("it never campaigns").isEqualTo(TERM);
-        assertThat(CoreDriver.only(Effect.Send.class, driver.effects))
+        CoreProbe probe = withoutBaseSnapshot();
+        assertThat(isRepaired(probe)).isFalse();
+        probe.passDeadlines(50);
+        receiveAndSync(probe, 2, new TimeoutNow(TERM));
+        assertThat(probe.core.term()).as("it never campaigns").isEqualTo(TERM);
+        assertThat(probe.sent())
                 .extracting(Effect.Send::message)
                 .noneMatch(RequestPreVote.class::isInstance);
 
-        List<Effect> taken = append(driver, at(1, 50), 51, entry(TERM, 51));
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, taken))
+        append(probe, at(1, 50), 51, entry(TERM, 51));
+        assertThat(probe.sentTo(2, AppendAccepted.class))
                 .containsExactly(new AppendAccepted(TERM, 0));
-        assertThat(driver.core.commitIndex()).isZero();
-        assertThat(CoreDriver.only(Effect.Load.class, driver.effects)).isEmpty();
-        assertThat(driver.core.last()).as("it still appends entries").isEqualTo(at(TERM, 51));
+        assertThat(probe.core.commitIndex()).isZero();
+        assertThat(loads(probe)).isEmpty();
+        assertThat(probe.core.last()).as("it still appends entries").isEqualTo(at(TERM, 51));
 
-        driver.pass(OPTIONS.electionTimeout().toNanos());
-        List<Effect> refusals =
-                receive(driver, CoreDriver.N3, new RequestVote(5, at(TERM, 50), false));
-        assertThat(CoreDriver.sent(VoteReply.class, CoreDriver.N3, refusals))
-                .containsExactly(new VoteReply(5, false));
-        List<Effect> votes =
-                receive(driver, CoreDriver.N2, new RequestVote(5, at(TERM, 51), false));
-        assertThat(CoreDriver.sent(VoteReply.class, CoreDriver.N2, votes))
-                .containsExactly(new VoteReply(5, true));
+        probe.passTime(ELECTION_NANOS);
+        receiveAndSync(probe, 3, new RequestVote(5, at(TERM, 50), false));
+        assertThat(probe.sentTo(3, VoteReply.class)).containsExactly(new VoteReply(5, false));
+        receiveAndSync(probe, 2, new RequestVote(5, at(TERM, 51), false));
+        assertThat(probe.sentTo(2, VoteReply.class)).containsExactly(new VoteReply(5, true));
     }
 
     @Test
     void snapshotThatReachesTheLogRestoresTheLostState() {
         for (LogPosition position : List.of(at(1, 40), at(1, 45))) {
-            CoreDriver driver = withoutBaseSnapshot();
-            assertThat(
-                            CoreDriver.sent(
-                                    FetchSnapshot.class,
-                                    CoreDriver.N2,
-                                    append(driver, at(1, 50), 50)))
+            CoreProbe probe = withoutBaseSnapshot();
+            append(probe, at(1, 50), 50);
+            assertThat(probe.sentTo(2, FetchSnapshot.class))
                     .containsExactly(new FetchSnapshot(40, null, 0));
-            driver.receive(
-                    CoreDriver.N2, new SnapshotChunk(file(position), 0, Payload.of("0123456789")));
-            received(driver, position);
-            List<Effect> installed = driver.drain();
-            assertThat(work(installed))
-                    .contains(new SnapshotTask.Restore(new SnapshotMeta(position, 0, THREE, 0)));
-            assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, installed))
+            probe.sent();
+            probe.receive(2, onlyChunk(position));
+            received(probe, position);
+            probe.syncAll();
+            assertThat(work(probe)).contains(new SnapshotTask.Restore(meta(position)));
+            assertThat(probe.sentTo(2, AppendAccepted.class))
                     .as("the whole local log is acknowledged")
                     .containsExactly(new AppendAccepted(TERM, 50));
-            assertThat(isRepaired(driver)).isTrue();
-            append(driver, at(1, 50), 50);
-            assertThat(driver.core.commitIndex()).isEqualTo(50);
+            assertThat(isRepaired(probe)).isTrue();
+            append(probe, at(1, 50), 50);
+            assertThat(probe.core.commitIndex()).isEqualTo(50);
         }
     }
 
     /** Installing it would drop entries that the replica has acknowledged. */
     @Test
     void snapshotThatEndsBeforeTheLocalLogBeginsIsNotInstalled() {
-        CoreDriver driver = withoutBaseSnapshot();
-        List<Effect> offered =
-                receive(
-                        driver,
-                        CoreDriver.N2,
-                        new InstallSnapshot(TERM, at(1, 39), 30, CoreDriver.N2));
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N2, offered))
+        CoreProbe probe = withoutBaseSnapshot();
+        receiveAndSync(probe, 2, new InstallSnapshot(TERM, at(1, 39), 30, id(2)));
+        assertThat(probe.sentTo(2, FetchSnapshot.class))
                 .as("it requests a later snapshot")
                 .containsExactly(new FetchSnapshot(40, null, 0));
-        received(driver, at(1, 39));
-        assertThat(work(driver.drain())).containsExactly(new SnapshotTask.Drop(at(1, 39)));
-        assertThat(driver.core.last()).isEqualTo(at(1, 50));
-        assertThat(isRepaired(driver)).isFalse();
+        received(probe, at(1, 39));
+        probe.syncAll();
+        assertThat(work(probe)).containsExactly(new SnapshotTask.Drop(at(1, 39)));
+        assertThat(probe.core.last()).isEqualTo(at(1, 50));
+        assertThat(isRepaired(probe)).isFalse();
     }
 
     /** The others may be unable to elect a leader until this replica is repaired. */
     @Test
     void leaderlessReplicaRequestsASnapshotFromEveryPeer() {
-        CoreDriver driver = withoutBaseSnapshot();
-        for (int i = 0; i < 200; i++) {
-            driver.wake();
-            driver.drain();
-        }
-        for (ReplicaId other : List.of(CoreDriver.N2, CoreDriver.N3)) {
-            assertThat(CoreDriver.sent(FetchSnapshot.class, other, driver.effects))
+        CoreProbe probe = withoutBaseSnapshot();
+        probe.passDeadlines(200);
+        for (ReplicaId other : List.of(id(2), id(3))) {
+            assertThat(probe.sentTo(other, FetchSnapshot.class))
                     .isNotEmpty()
                     .filteredOn(request -> request.atLeast() != Long.MAX_VALUE) // probes
                     .containsOnly(new FetchSnapshot(40, null, 0));
@@ -258,35 +204,25 @@ class CorruptionTest {
     /** An election may depend on this replica's repair, and its last leader may never return. */
     @Test
     void replicaThatLosesItsLeaderRequestsASnapshotFromOtherPeers() {
-        CoreDriver driver = withoutBaseSnapshot();
-        driver.receive(CoreDriver.N2, new Heartbeat(50, 0, 0));
-        driver.drain();
-        assertThat(driver.core.leader()).isEqualTo(CoreDriver.N2);
-        for (int i = 0; i < 200; i++) {
-            driver.wake();
-            driver.drain();
-        }
-        assertThat(driver.core.leader()).isNull();
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N3, driver.effects))
-                .isNotEmpty();
+        CoreProbe probe = withoutBaseSnapshot();
+        probe.receive(2, new Heartbeat(50, 0, 0));
+        probe.syncAll();
+        assertThat(probe.core.leader()).isEqualTo(id(2));
+        probe.passDeadlines(200);
+        assertThat(probe.core.leader()).isNull();
+        assertThat(probe.sentTo(3, FetchSnapshot.class)).isNotEmpty();
     }
 
     /** A leader that has never compacted its log would not offer a snapshot. */
     @Test
     void snapshotIsTakenOnRequestIfNoneExists() {
-        CoreDriver leader = new CoreDriver(OPTIONS, 1, List.of(at(1, 1)), 5);
-        leader.lead();
-        leader.drain();
-        leader.receive(CoreDriver.N2, new AppendAccepted(2, 6));
-        leader.drain();
-        leader.step(new Event.Loaded(1, entries(1, 5)));
-        leader.drain();
-        assertThat(work(receive(leader, CoreDriver.N3, new FetchSnapshot(7, null, 0))))
-                .as("the leader has not reached that index")
-                .isEmpty();
-        assertThat(work(receive(leader, CoreDriver.N3, new FetchSnapshot(3, null, 0))))
-                .singleElement()
-                .isInstanceOf(SnapshotTask.Take.class);
+        CoreProbe leader = CoreProbe.leader(3, 2, 1, 1, 1, 1, 1);
+        leader.receive(2, new AppendAccepted(2, 6));
+        leader.event(new Event.Loaded(1, entries(1, 1, 5)));
+        receiveAndSync(leader, 3, new FetchSnapshot(7, null, 0));
+        assertThat(work(leader)).as("the leader has not reached that index").isEmpty();
+        receiveAndSync(leader, 3, new FetchSnapshot(3, null, 0));
+        assertThat(work(leader)).singleElement().isInstanceOf(SnapshotTask.Take.class);
     }
 
     // ---- repair by a snapshot ----
@@ -297,50 +233,40 @@ class CorruptionTest {
      */
     @Test
     void leaderlessReplicaRequestsASnapshotIfNoEntryCopyArrives() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        for (int i = 0; i < 200; i++) {
-            driver.wake();
-            driver.drain();
-        }
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N3, driver.effects))
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        probe.passDeadlines(200);
+        assertThat(probe.sentTo(3, FetchSnapshot.class))
                 .isNotEmpty()
                 .filteredOn(request -> request.atLeast() != Long.MAX_VALUE) // probes
                 .containsOnly(new FetchSnapshot(2, null, 0));
-        driver.receive(
-                CoreDriver.N3, new SnapshotChunk(file(at(2, 5)), 0, Payload.of("0123456789")));
-        received(driver, at(2, 5));
-        driver.drain();
-        assertThat(isRepaired(driver)).isTrue();
-        assertThat(driver.core.last()).as("the rest of its log stays").isEqualTo(at(2, 6));
+        probe.receive(3, onlyChunk(at(2, 5)));
+        received(probe, at(2, 5));
+        probe.syncAll();
+        assertThat(isRepaired(probe)).isTrue();
+        assertThat(probe.core.last()).as("the rest of its log stays").isEqualTo(at(2, 6));
     }
 
     @Test
     void snapshotBelowTheCommitIndexRepairsACorruptUnappliedEntry() {
-        CoreDriver driver = committed(OPTIONS, 100);
-        driver.step(new Event.Loaded(1, entries(1, 49)));
-        driver.drain();
-        driver.step(new Event.Applied(49));
-        driver.step(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
-        driver.drain();
-        assertThat(isRepaired(driver)).isFalse();
-        assertThat(driver.core.commitIndex()).isEqualTo(100);
+        CoreProbe probe = committed(100);
+        probe.event(new Event.Loaded(1, entries(1, 1, 49)));
+        probe.event(new Event.Applied(49));
+        probe.event(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
+        assertThat(isRepaired(probe)).isFalse();
+        assertThat(probe.core.commitIndex()).isEqualTo(100);
 
-        driver.effects.clear();
-        fetch(driver, at(1, 80));
-        List<Effect> fetching = driver.drain();
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N2, fetching))
+        probe.sent();
+        fetch(probe, at(1, 80));
+        assertThat(probe.sentTo(2, FetchSnapshot.class))
                 .containsExactly(new FetchSnapshot(80, null, 0));
-        received(driver, at(1, 80));
-        List<Effect> installed = driver.drain();
-        assertThat(work(installed))
-                .contains(new SnapshotTask.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
-        assertThat(isRepaired(driver)).isTrue();
-        assertThat(driver.core.commitIndex()).isEqualTo(100);
-        assertThat(driver.core.last()).isEqualTo(at(1, 100));
-        assertThat(CoreDriver.only(Effect.Load.class, installed))
-                .as("apply resumes after the snapshot")
-                .extracting(Effect.Load::from)
-                .containsExactly(81L);
+        probe.effects();
+        received(probe, at(1, 80));
+        probe.syncAll();
+        assertThat(work(probe)).contains(new SnapshotTask.Restore(meta(at(1, 80))));
+        assertThat(isRepaired(probe)).isTrue();
+        assertThat(probe.core.commitIndex()).isEqualTo(100);
+        assertThat(probe.core.last()).isEqualTo(at(1, 100));
+        assertThat(loads(probe)).as("apply resumes after the snapshot").containsExactly(81L);
     }
 
     /**
@@ -349,105 +275,91 @@ class CorruptionTest {
      */
     @Test
     void snapshotMadeRedundantByAnEntryCopyIsKeptForFurtherCorruption() {
-        CoreDriver driver = committed(OPTIONS, 100);
-        driver.step(new Event.Loaded(1, entries(1, 49)));
-        driver.drain();
-        driver.step(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
-        driver.drain();
-        fetch(driver, at(1, 80));
-        driver.drain();
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(1, 50)));
-        driver.drain();
-        assertThat(isRepaired(driver)).isTrue();
-        received(driver, at(1, 80));
-        assertThat(work(driver.drain())).isEmpty();
+        CoreProbe probe = committed(100);
+        probe.event(new Event.Loaded(1, entries(1, 1, 49)));
+        probe.event(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
+        fetch(probe, at(1, 80));
+        receiveAndSync(probe, 3, new EntryCopy(entry(1, 50)));
+        assertThat(isRepaired(probe)).isTrue();
+        probe.effects();
+        received(probe, at(1, 80));
+        probe.syncAll();
+        assertThat(work(probe)).isEmpty();
 
-        driver.step(new Event.EntryCorrupt(at(1, 60), CORRUPTION));
-        assertThat(work(driver.drain()))
-                .containsExactly(
-                        new SnapshotTask.Restore(new SnapshotMeta(at(1, 80), 0, THREE, 0)));
-        assertThat(isRepaired(driver)).isTrue();
+        probe.event(new Event.EntryCorrupt(at(1, 60), CORRUPTION));
+        probe.syncAll();
+        assertThat(work(probe)).containsExactly(new SnapshotTask.Restore(meta(at(1, 80))));
+        assertThat(probe.effects(Effect.Warned.class)).as("it is repaired at once").isEmpty();
     }
 
     @Test
     void snapshotMadeRedundantByAnEntryCopyIsDroppedOnceApplyPassesIt() {
-        CoreDriver driver = committed(OPTIONS, 100);
-        driver.step(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
-        driver.drain();
-        fetch(driver, at(1, 80));
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(1, 50)));
-        driver.drain();
-        received(driver, at(1, 80));
-        driver.step(new Event.Loaded(1, entries(1, 79)));
-        assertThat(work(driver.drain())).isEmpty();
-        driver.step(new Event.Loaded(80, entries(80, 80)));
-        assertThat(work(driver.drain())).containsExactly(new SnapshotTask.Drop(at(1, 80)));
+        CoreProbe probe = committed(100);
+        probe.event(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
+        fetch(probe, at(1, 80));
+        receiveAndSync(probe, 3, new EntryCopy(entry(1, 50)));
+        probe.effects();
+        received(probe, at(1, 80));
+        probe.event(new Event.Loaded(1, entries(1, 1, 79)));
+        probe.syncAll();
+        assertThat(work(probe)).isEmpty();
+        probe.event(new Event.Loaded(80, entries(1, 80, 80)));
+        assertThat(work(probe)).containsExactly(new SnapshotTask.Drop(at(1, 80)));
     }
 
     @Test
     void snapshotBeforeTheCorruptEntryIsNotFetched() {
-        CoreDriver driver = committed(OPTIONS, 100);
-        driver.step(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
-        driver.drain();
-        driver.effects.clear();
-        List<Effect> effects =
-                receive(
-                        driver,
-                        CoreDriver.N2,
-                        new InstallSnapshot(1, at(1, 49), 49, CoreDriver.N2));
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N2, effects)).isEmpty();
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, effects))
+        CoreProbe probe = committed(100);
+        probe.event(new Event.EntryCorrupt(at(1, 50), CORRUPTION));
+        probe.sent();
+        receiveAndSync(probe, 2, new InstallSnapshot(1, at(1, 49), 49, id(2)));
+        assertThat(probe.sentTo(2, FetchSnapshot.class)).isEmpty();
+        assertThat(probe.sentTo(2, AppendAccepted.class))
                 .containsExactly(new AppendAccepted(1, 49));
     }
 
     @Test
     void intactLogPrefixIsAcknowledgedWithoutASnapshot() {
-        CoreDriver driver = corrupt(at(1, 2));
-        List<Effect> effects =
-                receive(
-                        driver,
-                        CoreDriver.N2,
-                        new InstallSnapshot(TERM, at(1, 1), 1, CoreDriver.N2));
-        assertThat(CoreDriver.sent(FetchSnapshot.class, CoreDriver.N2, effects)).isEmpty();
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, effects))
+        CoreProbe probe = corrupt(at(1, 2));
+        receiveAndSync(probe, 2, new InstallSnapshot(TERM, at(1, 1), 1, id(2)));
+        assertThat(probe.sentTo(2, FetchSnapshot.class)).isEmpty();
+        assertThat(probe.sentTo(2, AppendAccepted.class))
                 .containsExactly(new AppendAccepted(TERM, 1));
     }
 
     @Test
     void snapshotRepairsOnlyTheCorruptionThatItCovers() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        fetch(driver, at(1, 2));
-        driver.drain();
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(1, 2)));
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(2, 5)));
-        received(driver, at(1, 2));
-        List<Effect> written = driver.drainWithoutSync();
-        assertThat(copies(written)).containsExactly(entry(2, 5));
-        assertThat(isRepaired(driver)).isFalse();
-        append(driver, at(2, 6), 6);
-        assertThat(driver.core.commitIndex()).as("5 isn't durable yet").isEqualTo(4);
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        fetch(probe, at(1, 2));
+        probe.step(new Event.Received(id(3), new EntryCopy(entry(1, 2))));
+        probe.step(new Event.Received(id(3), new EntryCopy(entry(2, 5))));
+        received(probe, at(1, 2));
+        assertThat(copies(probe)).containsExactly(entry(2, 5));
+        assertThat(isRepaired(probe)).isFalse();
+        probe.append(2, TERM, at(2, 6), List.of(), 6);
+        assertThat(probe.core.commitIndex()).as("5 isn't durable yet").isEqualTo(4);
     }
 
     @Test
     void snapshotAfterAllCorruptEntriesCompletesTheRepair() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        fetch(driver, at(2, 5));
-        received(driver, at(2, 5));
-        driver.drain();
-        assertThat(isRepaired(driver)).isTrue();
-        assertThat(driver.core.last()).as("the later entry is kept").isEqualTo(at(2, 6));
-        append(driver, at(2, 6), 6);
-        assertThat(driver.core.commitIndex()).isEqualTo(6);
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        fetch(probe, at(2, 5));
+        received(probe, at(2, 5));
+        probe.syncAll();
+        assertThat(isRepaired(probe)).isTrue();
+        assertThat(probe.core.last()).as("the later entry is kept").isEqualTo(at(2, 6));
+        append(probe, at(2, 6), 6);
+        assertThat(probe.core.commitIndex()).isEqualTo(6);
     }
 
     @Test
     void snapshotThatReplacesAConflictingLogCompletesTheRepair() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        fetch(driver, at(TERM, 4));
-        received(driver, at(TERM, 4));
-        driver.drain();
-        assertThat(driver.core.last()).isEqualTo(at(TERM, 4));
-        assertThat(isRepaired(driver)).isTrue();
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        fetch(probe, at(TERM, 4));
+        received(probe, at(TERM, 4));
+        probe.syncAll();
+        assertThat(probe.core.last()).isEqualTo(at(TERM, 4));
+        assertThat(isRepaired(probe)).isTrue();
     }
 
     /**
@@ -455,174 +367,147 @@ class CorruptionTest {
      */
     @Test
     void localSnapshotRepairsACorruptAppliedEntry() {
-        CoreDriver driver = committed(OPTIONS, 5);
-        driver.step(new Event.Loaded(1, entries(1, 5)));
-        driver.drain();
-        driver.step(new Event.Applied(5));
-        driver.step(new Event.EntryCorrupt(at(1, 3), CORRUPTION)); // read for a peer
-        SnapshotTask.Take take = (SnapshotTask.Take) work(driver.drain()).get(0);
-        assertThat(isRepaired(driver)).isFalse();
-        driver.step(new Event.Snapshots(new SnapshotEvent.Taken(take.meta())));
-        driver.drain();
-        assertThat(isRepaired(driver)).isTrue();
-        assertThat(driver.core.firstIndex()).isEqualTo(6);
+        CoreProbe probe = committed(5);
+        probe.event(new Event.Loaded(1, entries(1, 1, 5)));
+        probe.event(new Event.Applied(5));
+        probe.effects();
+        probe.event(new Event.EntryCorrupt(at(1, 3), CORRUPTION)); // read for a peer
+        SnapshotTask.Take take = (SnapshotTask.Take) work(probe).get(0);
+        assertThat(isRepaired(probe)).isFalse();
+        probe.event(new Event.Snapshots(new SnapshotEvent.Taken(take.meta())));
+        probe.syncAll();
+        assertThat(isRepaired(probe)).isTrue();
+        assertThat(probe.core.firstIndex()).isEqualTo(6);
     }
 
     @Test
     void corruptEntryCoveredByASnapshotIsIgnored() {
-        CoreDriver driver =
-                new CoreDriver(
-                        OPTIONS,
-                        1,
-                        new SnapshotMeta(at(1, 10), 0, THREE, 0),
-                        List.of(at(1, 11)),
-                        12);
-        driver.step(new Event.EntryCorrupt(at(1, 10), CORRUPTION));
-        driver.drain();
-        assertThat(CoreDriver.only(Effect.Warned.class, driver.effects)).isEmpty();
+        CoreProbe probe = CoreProbe.compacted(10, 12);
+        probe.event(new Event.EntryCorrupt(at(1, 10), CORRUPTION));
+        probe.syncAll();
+        assertThat(probe.effects(Effect.Warned.class)).isEmpty();
     }
 
     // ---- repair by a leader of a later term ----
 
     @Test
     void copyOfAnEntryTruncatedByALaterLeaderIsNotWritten() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(1, 2)));
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(2, 5)));
-        driver.receive(
-                CoreDriver.N2, new AppendEntries(TERM, at(2, 4), List.of(entry(TERM, 5)), 0));
-        List<Effect> written = driver.drainWithoutSync();
-        assertThat(copies(written)).containsExactly(entry(1, 2));
-        assertThat(CoreDriver.only(Effect.Persist.class, written).get(0).truncateFrom())
-                .isEqualTo(5);
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        probe.step(new Event.Received(id(3), new EntryCopy(entry(1, 2))));
+        probe.step(new Event.Received(id(3), new EntryCopy(entry(2, 5))));
+        probe.append(2, TERM, at(2, 4), List.of(entry(TERM, 5)), 0);
+        List<Effect.Persist> writes = probe.effects(Effect.Persist.class);
+        assertThat(writes).flatExtracting(Effect.Persist::copies).containsExactly(entry(1, 2));
+        assertThat(writes.get(0).truncateFrom()).isEqualTo(5);
     }
 
     @Test
     void truncationOfAllCorruptEntriesCompletesTheRepair() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        append(driver, at(1, 1), 1, entry(TERM, 2));
-        assertThat(driver.core.last()).isEqualTo(at(TERM, 2));
-        assertThat(isRepaired(driver)).isTrue();
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        append(probe, at(1, 1), 1, entry(TERM, 2));
+        assertThat(probe.core.last()).isEqualTo(at(TERM, 2));
+        assertThat(isRepaired(probe)).isTrue();
     }
 
     // ---- repair by an entry copy ----
 
     @Test
     void entryCopyRepairsOnlyOnceItIsDurable() {
-        CoreDriver driver = corrupt(at(1, 2), at(2, 5));
-        append(driver, at(2, 6), 6);
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(1, 2)));
-        List<Effect> first = driver.drainWithoutSync();
-        driver.receive(CoreDriver.N3, new EntryCopy(entry(2, 5)));
-        List<Effect> second = driver.drainWithoutSync();
-        assertThat(copies(second)).containsExactly(entry(2, 5));
-        driver.step(
-                new Event.Persisted(CoreDriver.only(Effect.Persist.class, first).get(0).token()));
-        append(driver, at(2, 6), 6);
-        assertThat(driver.core.commitIndex()).isEqualTo(4);
-        assertThat(isRepaired(driver)).isFalse();
-        driver.step(
-                new Event.Persisted(CoreDriver.only(Effect.Persist.class, second).get(0).token()));
-        append(driver, at(2, 6), 6);
-        assertThat(driver.core.commitIndex()).isEqualTo(6);
-        assertThat(isRepaired(driver)).isTrue();
+        CoreProbe probe = corrupt(at(1, 2), at(2, 5));
+        append(probe, at(2, 6), 6);
+        probe.receive(3, new EntryCopy(entry(1, 2)));
+        assertThat(copies(probe)).containsExactly(entry(1, 2));
+        probe.receive(3, new EntryCopy(entry(2, 5)));
+        assertThat(copies(probe)).containsExactly(entry(2, 5));
+        probe.sync();
+        probe.append(2, TERM, at(2, 6), List.of(), 6);
+        assertThat(probe.core.commitIndex()).isEqualTo(4);
+        assertThat(isRepaired(probe)).isFalse();
+        probe.sync();
+        append(probe, at(2, 6), 6);
+        assertThat(probe.core.commitIndex()).isEqualTo(6);
+        assertThat(isRepaired(probe)).isTrue();
     }
 
     @Test
     void positionEntryOfAWitnessDoesNotRepairAFullReplica() {
-        CoreDriver driver = corrupt(at(1, 2));
-        List<Effect> effects =
-                receive(driver, CoreDriver.N2, new EntryCopy(entry(1, 2).forWitness()));
-        assertThat(CoreDriver.only(Effect.Persist.class, effects)).isEmpty();
+        CoreProbe probe = corrupt(at(1, 2));
+        probe.receive(2, new EntryCopy(entry(1, 2).forWitness()));
+        assertThat(probe.effects(Effect.Persist.class)).isEmpty();
     }
 
     @Test
     void copiesAreRequestedInBoundedBatchesOncePerHeartbeatInterval() {
-        List<LogPosition> twenty =
-                LongStream.rangeClosed(1, 20).mapToObj(index -> at(1, index)).toList();
-        CoreDriver driver = replica(List.of(at(1, 1)), 20, twenty);
-        driver.step(Event.Wake.INSTANCE);
-        List<FetchEntry> requested = requested(driver.drain());
-        assertThat(requested)
-                .containsExactlyElementsOf(
-                        twenty.subList(0, 16).stream().map(FetchEntry::new).toList());
-        driver.step(Event.Wake.INSTANCE);
-        assertThat(requested(driver.drain())).as("too early").isEmpty();
-        driver.receive(CoreDriver.N2, new EntryCopy(entry(1, 1)));
-        driver.drain();
-        driver.pass(OPTIONS.heartbeatInterval().toNanos());
-        driver.step(Event.Wake.INSTANCE);
-        assertThat(requested(driver.drain()))
-                .containsExactlyElementsOf(
-                        twenty.subList(1, 17).stream().map(FetchEntry::new).toList());
+        SimDisk disk = diskOf(TERM, entries(1, 1, 20));
+        disk.corrupt = LongStream.rangeClosed(1, 20).mapToObj(index -> at(1, index)).toList();
+        List<FetchEntry> twenty = disk.corrupt.stream().map(FetchEntry::new).toList();
+        CoreProbe probe = CoreProbe.recover(OPTIONS, disk);
+        probe.event(Event.Wake.INSTANCE);
+        assertThat(requested(probe)).containsExactlyElementsOf(twenty.subList(0, 16));
+        probe.event(Event.Wake.INSTANCE);
+        assertThat(requested(probe)).as("too early").isEmpty();
+        receiveAndSync(probe, 2, new EntryCopy(entry(1, 1)));
+        probe.sent();
+        probe.passTime(HEARTBEAT_NANOS);
+        assertThat(requested(probe)).containsExactlyElementsOf(twenty.subList(1, 17));
     }
 
-    private static List<FetchEntry> requested(List<Effect> effects) {
+    private static List<FetchEntry> requested(CoreProbe probe) {
+        probe.syncAll();
         List<FetchEntry> requested = new ArrayList<>();
-        requested.addAll(CoreDriver.sent(FetchEntry.class, CoreDriver.N2.node(), effects));
-        requested.addAll(CoreDriver.sent(FetchEntry.class, CoreDriver.N3.node(), effects));
+        requested.addAll(probe.sentTo(id(2).node(), FetchEntry.class));
+        requested.addAll(probe.sentTo(id(3).node(), FetchEntry.class));
         return requested;
     }
 
     @Test
     void requestForACopyGetsOneResponse() {
-        CoreDriver driver = corrupt(at(1, 2));
-        receive(driver, CoreDriver.N3, new FetchEntry(at(2, 4)));
-        driver.step(new Event.Loaded(4, List.of(entry(2, 4))));
-        driver.step(new Event.Loaded(4, List.of(entry(2, 4))));
-        assertThat(CoreDriver.sent(EntryCopy.class, CoreDriver.N3, driver.drain())).hasSize(1);
+        CoreProbe probe = corrupt(at(1, 2));
+        probe.receive(3, new FetchEntry(at(2, 4)));
+        probe.event(new Event.Loaded(4, List.of(entry(2, 4))));
+        probe.event(new Event.Loaded(4, List.of(entry(2, 4))));
+        probe.syncAll();
+        assertThat(probe.sentTo(3, EntryCopy.class)).hasSize(1);
     }
 
     // ---- repair by a repeated read ----
 
     @Test
     void entryThatIsReadableOnRetryIsAcknowledgedAtOnce() {
-        CoreDriver driver = new CoreDriver(OPTIONS, 1, List.of(at(1, 1)), 5);
-        driver.receive(CoreDriver.N2, new AppendEntries(1, at(1, 5), List.of(), 0));
-        driver.step(new Event.EntryCorrupt(at(1, 3), CORRUPTION));
-        List<Effect> before = driver.drain();
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, before))
-                .containsExactly(new AppendAccepted(1, 2));
-        driver.step(new Event.Loaded(2, List.of(entry(1, 2)))); // an unrelated load
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, driver.drain())).isEmpty();
-        driver.step(new Event.Loaded(3, List.of(entry(1, 3))));
-        assertThat(CoreDriver.sent(AppendAccepted.class, CoreDriver.N2, driver.drain()))
-                .containsExactly(new AppendAccepted(1, 5));
-        assertThat(isRepaired(driver)).isTrue();
+        CoreProbe probe = CoreProbe.follower(3, 1, 1, 1, 1, 1, 1);
+        probe.step(new Event.Received(id(2), new AppendEntries(1, at(1, 5), List.of(), 0)));
+        probe.event(new Event.EntryCorrupt(at(1, 3), CORRUPTION));
+        assertThat(probe.sentTo(2, AppendAccepted.class)).containsExactly(new AppendAccepted(1, 2));
+        probe.event(new Event.Loaded(2, List.of(entry(1, 2)))); // an unrelated load
+        probe.syncAll();
+        assertThat(probe.sentTo(2, AppendAccepted.class)).isEmpty();
+        probe.event(new Event.Loaded(3, List.of(entry(1, 3))));
+        assertThat(probe.sentTo(2, AppendAccepted.class)).containsExactly(new AppendAccepted(1, 5));
+        assertThat(isRepaired(probe)).isTrue();
     }
 
     @Test
     void repairedEntryIsApplied() {
-        CoreDriver driver = committed(OPTIONS, 5);
-        driver.step(
-                new Event.EntryCorrupt(at(1, 1), CORRUPTION)); // the result of the load for apply
-        driver.drain();
-        List<Effect> effects = receive(driver, CoreDriver.N3, new EntryCopy(entry(1, 1)));
-        effects = new ArrayList<>(effects);
-        effects.addAll(driver.drain());
-        assertThat(CoreDriver.only(Effect.Load.class, effects))
-                .extracting(Effect.Load::from)
-                .containsExactly(1L);
-        driver.step(new Event.Loaded(1, entries(1, 5)));
-        assertThat(CoreDriver.only(Effect.Apply.class, driver.drain()))
-                .containsExactly(new Effect.Apply(entries(1, 5)));
+        CoreProbe probe = committed(5);
+        probe.event(new Event.EntryCorrupt(at(1, 1), CORRUPTION)); // from the load for apply
+        probe.effects();
+        receiveAndSync(probe, 3, new EntryCopy(entry(1, 1)));
+        assertThat(loads(probe)).containsExactly(1L);
+        probe.event(new Event.Loaded(1, entries(1, 1, 5)));
+        assertThat(probe.effects(Effect.Apply.class))
+                .containsExactly(new Effect.Apply(entries(1, 1, 5)));
     }
 
     /** The load was started in an earlier role, and the corrupt entry has been replaced since. */
     @Test
     void leaderRetriesALoadIfTheCorruptEntryIsNoLongerInTheLog() {
-        CoreDriver leader = new CoreDriver(OPTIONS, 1, List.of(at(1, 1)), 5);
-        leader.lead();
-        leader.drain();
-        leader.receive(CoreDriver.N2, new AppendRejected(2, 5, LogPosition.ZERO));
-        List<Effect> reading = leader.drain();
-        assertThat(CoreDriver.only(Effect.Load.class, reading))
-                .extracting(Effect.Load::from)
-                .containsExactly(1L);
-        leader.step(new Event.EntryCorrupt(at(2, 1), CORRUPTION));
-        assertThat(CoreDriver.only(Effect.Load.class, leader.drain()))
-                .extracting(Effect.Load::from)
-                .containsExactly(1L);
-        assertThat(CoreDriver.only(Effect.Warned.class, leader.effects)).isEmpty();
+        CoreProbe leader = CoreProbe.follower(3, 1, 1, 1, 1, 1, 1);
+        leader.elect();
+        assertThat(loads(leader)).isEmpty();
+        leader.receive(2, new AppendRejected(2, 5, LogPosition.ZERO));
+        assertThat(loads(leader)).containsExactly(1L);
+        leader.event(new Event.EntryCorrupt(at(2, 1), CORRUPTION));
+        assertThat(loads(leader)).containsExactly(1L);
+        assertThat(leader.effects(Effect.Warned.class)).isEmpty();
     }
 }

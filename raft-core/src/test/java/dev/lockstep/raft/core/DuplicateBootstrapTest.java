@@ -1,8 +1,9 @@
 package dev.lockstep.raft.core;
 
-import static dev.lockstep.raft.core.CoreDriver.N1;
-import static dev.lockstep.raft.core.CoreDriver.N2;
-import static dev.lockstep.raft.core.CoreDriver.N3;
+import static dev.lockstep.raft.core.CoreProbe.at;
+import static dev.lockstep.raft.core.CoreProbe.id;
+import static dev.lockstep.raft.core.CoreProbe.members;
+import static dev.lockstep.raft.core.CoreProbe.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
@@ -15,15 +16,12 @@ import dev.lockstep.raft.message.Message;
 import dev.lockstep.raft.message.RequestVote;
 import dev.lockstep.raft.message.TimeoutNow;
 import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.Founding;
+import dev.lockstep.raft.model.HardState;
 import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
-import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
-import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import java.util.List;
@@ -33,85 +31,72 @@ import org.junit.jupiter.api.Test;
 /** A sole initial voter loses its directory after other nodes have joined its group. */
 class DuplicateBootstrapTest {
     /** The previous incarnation on this node, which bootstrapped the original group. */
-    private static final ReplicaId FORMER = new ReplicaId(N1.node(), new UUID(7, 7));
+    private static final ReplicaId FORMER = new ReplicaId(id(1).node(), new UUID(7, 7));
 
     private static final Founding FIRST =
             new Founding(new UUID(8, 8), Membership.ofVoters(List.of(FORMER)), true);
 
-    private static CoreDriver initialVoter(NodeId... others) {
-        return replica(N1, null, others);
+    private static SimDisk disk(Founding founding) {
+        return new SimDisk(founding, HardState.INITIAL, List.of());
     }
 
-    private static CoreDriver replica(ReplicaId self, Founding founding, NodeId... others) {
-        return replica(self, founding, null, others);
+    private static CoreProbe initialVoter(NodeId... others) {
+        return replica(id(1), null, others);
     }
 
-    private static CoreDriver replica(
-            ReplicaId self, Founding founding, Fault resetCause, NodeId... others) {
-        return new CoreDriver(
-                RaftOptions.defaults(),
-                CoreDriver.recovered(self, founding, resetCause),
-                List.of(N1.node()),
-                List.of(others));
+    private static CoreProbe replica(ReplicaId self, Founding founding, NodeId... others) {
+        return CoreProbe.recover(self, disk(founding), nodes(1), others);
     }
 
-    private static RecoveredReplica blank(ReplicaId self) {
-        return CoreDriver.recovered(self, null, null);
+    /** Server 1, of the initial voters 1 and 2, on a host that also lists server 3. */
+    private static CoreProbe firstOfTwo() {
+        return CoreProbe.recover(id(1), disk(null), nodes(2), id(3).node());
     }
 
-    private static void holdsNothing(CoreDriver driver, ReplicaId from) {
-        driver.receive(from, new FoundingState(List.of(), null, true));
-        driver.drain();
+    private static void holdsNothing(CoreProbe probe, int from) {
+        probe.receive(from, new FoundingState(List.of(), null, true));
+        probe.syncAll();
     }
 
-    private static void holdsFirst(CoreDriver driver, ReplicaId from) {
-        driver.receive(from, new FoundingState(List.of(N1.node()), FIRST, true));
-        driver.drain();
+    private static void holdsFirst(CoreProbe probe, int from) {
+        probe.receive(from, new FoundingState(nodes(1), FIRST, true));
+        probe.syncAll();
     }
 
-    private static void wake(CoreDriver driver, int times) {
-        for (int i = 0; i < times; i++) {
-            driver.wake();
-            driver.drain();
-        }
-    }
-
-    private static List<FoundingState> queriesTo(CoreDriver driver, ReplicaId peer) {
-        return CoreDriver.sent(FoundingState.class, peer.node(), driver.effects);
+    private static List<FoundingState> queriesTo(CoreProbe probe, int server) {
+        probe.syncAll();
+        return probe.sentTo(id(server).node(), FoundingState.class);
     }
 
     // ---- before bootstrap ----
 
     @Test
     void initialVoterBootstrapsOnceAllKnownPeersReportNoGroup() {
-        CoreDriver initialVoter = initialVoter(N2.node(), N3.node());
-        wake(initialVoter, 3);
-        assertThat(queriesTo(initialVoter, N2)).isNotEmpty();
-        assertThat(queriesTo(initialVoter, N3)).isNotEmpty();
-        holdsNothing(initialVoter, N2);
-        wake(initialVoter, 20);
+        CoreProbe initialVoter = initialVoter(id(2).node(), id(3).node());
+        initialVoter.passDeadlines(3);
+        assertThat(queriesTo(initialVoter, 2)).isNotEmpty();
+        assertThat(queriesTo(initialVoter, 3)).isNotEmpty();
+        holdsNothing(initialVoter, 2);
+        initialVoter.passDeadlines(20);
         assertThat(initialVoter.core.role()).isEqualTo(Role.FOUNDING);
         assertThat(initialVoter.core.state.bootstrap.held()).isNull();
-        holdsNothing(initialVoter, N3);
-        wake(initialVoter, 3);
+        holdsNothing(initialVoter, 3);
+        initialVoter.passDeadlines(3);
         assertThat(initialVoter.core.role()).isEqualTo(Role.LEADER);
     }
 
     /** The other hosts may have started together with the last initial voter. */
     @Test
     void waitForOtherPeersStartsWhenAllInitialVotersHaveResponded() {
-        List<NodeId> initialVoters = List.of(N1.node(), N2.node());
-        CoreDriver first =
-                new CoreDriver(
-                        RaftOptions.defaults(), blank(N1), initialVoters, List.of(N3.node()));
-        wake(first, 20);
-        first.receive(N2, new FoundingState(initialVoters, null, false));
-        wake(first, 3);
+        CoreProbe first = firstOfTwo();
+        first.passDeadlines(20);
+        first.receive(2, new FoundingState(nodes(2), null, false));
+        first.passDeadlines(3);
         assertThat(first.core.state.bootstrap.held()).isNull();
-        first.step(new Event.Connected(N3.node()));
-        wake(first, 3);
+        first.event(new Event.Connected(id(3).node()));
+        first.passDeadlines(3);
         assertThat(first.core.state.bootstrap.held()).isNull();
-        holdsFirst(first, N3);
+        holdsFirst(first, 3);
         assertThat(first.core.state.bootstrap.held()).isEqualTo(FIRST);
     }
 
@@ -121,118 +106,110 @@ class DuplicateBootstrapTest {
      */
     @Test
     void severalInitialVotersWaitForSilentPeersOnlyUntilATimeout() {
-        List<NodeId> initialVoters = List.of(N1.node(), N2.node());
-        CoreDriver first =
-                new CoreDriver(
-                        RaftOptions.defaults(), blank(N1), initialVoters, List.of(N3.node()));
-        first.receive(N2, new FoundingState(initialVoters, null, false));
-        wake(first, 3);
-        assertThat(queriesTo(first, N3)).isNotEmpty();
+        CoreProbe first = firstOfTwo();
+        first.receive(2, new FoundingState(nodes(2), null, false));
+        first.passDeadlines(3);
+        assertThat(queriesTo(first, 3)).isNotEmpty();
         assertThat(first.core.state.bootstrap.held()).isNull();
-        wake(first, 3);
+        first.passDeadlines(3);
         assertThat(first.core.state.bootstrap.held()).isNotNull();
     }
 
     /** A running host reports that it has no such group, even if the group is not open there. */
     @Test
     void severalInitialVotersWaitForAReplicaThatWasConnectedAndSilent() {
-        List<NodeId> initialVoters = List.of(N1.node(), N2.node());
-        CoreDriver first =
-                new CoreDriver(
-                        RaftOptions.defaults(), blank(N1), initialVoters, List.of(N3.node()));
-        first.step(new Event.Connected(N3.node()));
-        first.receive(N2, new FoundingState(initialVoters, null, false));
-        wake(first, 20);
-        first.step(new Event.Disconnected(N3.node())); // as in a restart to open the group
-        wake(first, 20);
+        CoreProbe first = firstOfTwo();
+        first.event(new Event.Connected(id(3).node()));
+        first.receive(2, new FoundingState(nodes(2), null, false));
+        first.passDeadlines(20);
+        first.event(new Event.Disconnected(id(3).node())); // as in a restart to open the group
+        first.passDeadlines(20);
         assertThat(first.core.state.bootstrap.held()).isNull();
-        first.step(new Event.Connected(N3.node()));
-        holdsNothing(first, N3);
+        first.event(new Event.Connected(id(3).node()));
+        holdsNothing(first, 3);
         assertThat(first.core.state.bootstrap.held()).isNotNull();
     }
 
     @Test
     void initialVoterReportsWhichInitialVotersAreMissing() {
-        List<NodeId> initialVoters = List.of(N1.node(), N2.node(), N3.node());
-        CoreDriver second =
-                new CoreDriver(RaftOptions.defaults(), blank(N2), initialVoters, List.of());
-        wake(second, 8);
-        second.receive(N1, new FoundingState(initialVoters, null, false));
-        wake(second, 1);
-        List<Effect.Warned> warnings = CoreDriver.only(Effect.Warned.class, second.effects);
+        CoreProbe second = CoreProbe.initialVoter(id(2), 3);
+        second.passDeadlines(8);
+        second.receive(1, new FoundingState(nodes(3), null, false));
+        second.passDeadlines(1);
+        List<Effect.Warned> warnings = second.effects(Effect.Warned.class);
         assertThat(warnings).hasSize(2);
         assertThat(warnings.get(0).fault().message()).contains("waits for [n1, n3]");
         assertThat(warnings.get(1).fault().message()).contains("waits for [n3]");
-        second.receive(N3, new FoundingState(initialVoters, null, false));
-        wake(second, 1);
-        assertThat(CoreDriver.only(Effect.Warned.class, second.effects))
-                .last()
-                .isEqualTo(new Effect.Warned(null));
+        second.receive(3, new FoundingState(nodes(3), null, false));
+        second.passDeadlines(1);
+        assertThat(second.effects(Effect.Warned.class)).last().isEqualTo(new Effect.Warned(null));
     }
 
     @Test
     void warningNamesTheAwaitedPeersAndClearsAfterBootstrap() {
-        CoreDriver initialVoter = initialVoter(N2.node(), N3.node());
-        holdsNothing(initialVoter, N2);
-        wake(initialVoter, 20);
-        List<Effect.Warned> warnings = CoreDriver.only(Effect.Warned.class, initialVoter.effects);
+        CoreProbe initialVoter = initialVoter(id(2).node(), id(3).node());
+        holdsNothing(initialVoter, 2);
+        initialVoter.passDeadlines(20);
+        List<Effect.Warned> warnings = initialVoter.effects(Effect.Warned.class);
         assertThat(warnings).hasSize(1);
         assertThat(warnings.get(0).fault().code()).isEqualTo(Fault.Code.FOUNDING_WAITS);
         assertThat(warnings.get(0).fault().message())
                 .contains("[n3]")
                 .contains("from this host's peers");
-        initialVoter.effects.clear();
-        holdsNothing(initialVoter, N3);
-        assertThat(CoreDriver.only(Effect.Warned.class, initialVoter.effects))
+        holdsNothing(initialVoter, 3);
+        assertThat(initialVoter.effects(Effect.Warned.class))
                 .containsExactly(new Effect.Warned(null));
     }
 
     @Test
     void replicaThatLostItsDirectoryAdoptsTheBootstrapOfItsPeers() {
-        CoreDriver initialVoter = initialVoter(N2.node(), N3.node());
-        holdsNothing(initialVoter, N3);
-        holdsFirst(initialVoter, N2);
-        wake(initialVoter, 20);
+        CoreProbe initialVoter = initialVoter(id(2).node(), id(3).node());
+        holdsNothing(initialVoter, 3);
+        holdsFirst(initialVoter, 2);
+        initialVoter.passDeadlines(20);
         assertThat(initialVoter.core.role()).isEqualTo(Role.FOLLOWER);
         assertThat(initialVoter.core.state.bootstrap.held()).isEqualTo(FIRST);
-        List<Effect.Warned> warnings = CoreDriver.only(Effect.Warned.class, initialVoter.effects);
+        List<Effect.Warned> warnings = initialVoter.effects(Effect.Warned.class);
         assertThat(warnings.get(warnings.size() - 1).fault().code()).isEqualTo(Fault.Code.AMNESIA);
     }
 
     @Test
     void bootstrapAlsoWaitsForAConnectedUnlistedPeer() {
-        CoreDriver initialVoter = initialVoter(N2.node());
-        initialVoter.step(new Event.Connected(N3.node()));
-        holdsNothing(initialVoter, N2);
+        CoreProbe initialVoter = initialVoter(id(2).node());
+        initialVoter.event(new Event.Connected(id(3).node()));
+        holdsNothing(initialVoter, 2);
         assertThat(initialVoter.core.state.bootstrap.held()).isNull();
-        holdsFirst(initialVoter, N3);
+        holdsFirst(initialVoter, 3);
         assertThat(initialVoter.core.state.bootstrap.held()).isEqualTo(FIRST);
     }
 
     @Test
     void resetReplicaAlsoQueriesPeersForItsGroup() {
         Fault lost = new Fault(Fault.Code.LOG_CORRUPT, "lost");
-        CoreDriver initialVoter = replica(N1, null, lost, N2.node(), N3.node());
-        wake(initialVoter, 1);
-        holdsNothing(initialVoter, N3);
-        assertThat(queriesTo(initialVoter, N2)).isNotEmpty();
-        holdsFirst(initialVoter, N2);
+        SimDisk disk = disk(null);
+        disk.resetCause = lost;
+        CoreProbe initialVoter =
+                CoreProbe.recover(id(1), disk, nodes(1), id(2).node(), id(3).node());
+        initialVoter.passDeadlines(1);
+        holdsNothing(initialVoter, 3);
+        assertThat(queriesTo(initialVoter, 2)).isNotEmpty();
+        holdsFirst(initialVoter, 2);
         assertThat(initialVoter.core.state.bootstrap.held()).isEqualTo(FIRST);
-        assertThat(CoreDriver.only(Effect.Warned.class, initialVoter.effects))
+        assertThat(initialVoter.effects(Effect.Warned.class))
                 .containsExactly(new Effect.Warned(lost));
     }
 
     // ---- after a replica without peers has bootstrapped a duplicate group ----
 
-    private static CoreDriver second() {
-        CoreDriver second = initialVoter();
-        wake(second, 3);
+    private static CoreProbe second() {
+        CoreProbe second = initialVoter();
+        second.passDeadlines(3);
         assertThat(second.core.role()).isEqualTo(Role.LEADER);
-        second.effects.clear();
+        second.sent();
         return second;
     }
 
-    private static void assertHaltsOnContactWith(CoreDriver second, ReplicaId from) {
+    private static void assertHaltsOnContactWith(CoreProbe second, int from) {
         assertThat(queriesTo(second, from)).isNotEmpty();
         holdsFirst(second, from);
         assertThat(second.core.fault().code()).isEqualTo(Fault.Code.FOUNDING_MISMATCH);
@@ -243,16 +220,16 @@ class DuplicateBootstrapTest {
 
     @Test
     void replicaOfADuplicateGroupHaltsOnContactWithTheOriginal() {
-        CoreDriver second = second();
-        second.step(new Event.Connected(N2.node()));
-        second.drain();
-        assertHaltsOnContactWith(second, N2);
+        CoreProbe second = second();
+        second.event(new Event.Connected(id(2).node()));
+        second.syncAll();
+        assertHaltsOnContactWith(second, 2);
     }
 
     @Test
     void reopenedReplicaQueriesItsPeersAgain() {
         Founding own = second().core.state.bootstrap.held();
-        assertHaltsOnContactWith(replica(N1, own, N2.node()), N2);
+        assertHaltsOnContactWith(replica(id(1), own, id(2).node()), 2);
     }
 
     @Test
@@ -263,13 +240,13 @@ class DuplicateBootstrapTest {
                         new Heartbeat(9, 1, 0, false),
                         new RequestVote(9, LogPosition.ZERO));
         for (Message request : requests) {
-            CoreDriver second = second();
+            CoreProbe second = second();
             long term = second.core.term();
-            second.receive(N2, request);
-            second.drain();
+            second.receive(2, request);
+            second.syncAll();
             assertThat(second.core.term()).isEqualTo(term);
-            assertThat(CoreDriver.sent(AppendRejected.class, N2, second.effects)).isEmpty();
-            assertHaltsOnContactWith(second, N2);
+            assertThat(second.sentTo(2, AppendRejected.class)).isEmpty();
+            assertHaltsOnContactWith(second, 2);
         }
     }
 
@@ -278,41 +255,33 @@ class DuplicateBootstrapTest {
      */
     @Test
     void groupOfSeveralVotersIgnoresALeftoverOfAnotherBootstrap() {
-        Founding own = new Founding(new UUID(9, 9), Membership.ofVoters(List.of(N1, N2, N3)), true);
-        CoreDriver initialVoter = replica(N1, own);
-        initialVoter.receive(N2, new FoundingState(List.of(N1.node()), FIRST, false));
-        initialVoter.drain();
+        CoreProbe initialVoter = replica(id(1), CoreProbe.founding(3));
+        initialVoter.receive(2, new FoundingState(nodes(1), FIRST, false));
+        initialVoter.syncAll();
         assertThat(initialVoter.core.fault()).isNull();
     }
 
     /** The last change removed the leader, which then transfers leadership to this replica. */
     @Test
     void lastVoterAcceptsMessagesFromTheLeaderThatRemovedTheOthers() {
-        Founding own = new Founding(new UUID(9, 9), Membership.ofVoters(List.of(N1, N2, N3)), true);
-        CoreDriver last = replica(N1, own);
-        Entry alone =
-                new Entry(
-                        3,
-                        1,
-                        EntryKind.CONFIGURATION,
-                        0,
-                        MembershipFormat.encode(Membership.ofVoters(List.of(N1))));
-        last.receive(N2, new AppendEntries(3, LogPosition.ZERO, List.of(alone), 0));
-        last.drain();
-        last.receive(N2, new AppendEntries(3, new LogPosition(3, 1), List.of(), 1));
-        last.receive(N2, new TimeoutNow(3));
-        last.drain();
+        CoreProbe last = replica(id(1), CoreProbe.founding(3));
+        Entry alone = CoreProbe.configuration(3, 1, Membership.ofVoters(members(1)));
+        last.append(2, 3, LogPosition.ZERO, List.of(alone), 0);
+        last.syncAll();
+        last.append(2, 3, at(3, 1), List.of(), 1);
+        last.receive(2, new TimeoutNow(3));
+        last.syncAll();
         assertThat(last.core.role()).isEqualTo(Role.LEADER);
     }
 
     @Test
     void membersOfTheOriginalGroupContinueOnContactWithADuplicate() {
         Founding own = second().core.state.bootstrap.held();
-        CoreDriver member = replica(N2, FIRST);
-        member.effects.clear();
-        member.receive(N1, new FoundingState(List.of(N1.node()), own, false));
-        member.drain();
+        CoreProbe member = replica(id(2), FIRST);
+        member.sent();
+        member.receive(1, new FoundingState(nodes(1), own, false));
+        member.syncAll();
         assertThat(member.core.fault()).isNull();
-        assertThat(queriesTo(member, N1)).extracting(FoundingState::founding).contains(FIRST);
+        assertThat(queriesTo(member, 1)).extracting(FoundingState::founding).contains(FIRST);
     }
 }

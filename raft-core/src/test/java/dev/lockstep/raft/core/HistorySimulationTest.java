@@ -13,7 +13,6 @@ import dev.lockstep.raft.model.Membership;
 import dev.lockstep.raft.model.MembershipFormat;
 import dev.lockstep.raft.model.NodeId;
 import dev.lockstep.raft.model.Payload;
-import dev.lockstep.raft.model.RaftOptions;
 import dev.lockstep.raft.model.ReplicaId;
 import dev.lockstep.raft.model.Role;
 import java.util.ArrayList;
@@ -176,11 +175,7 @@ class HistorySimulationTest {
 
     @Test
     void largerGroupYieldsToAnEarlierVersionThatWouldNotHalt() {
-        CoreDriver member =
-                new CoreDriver(
-                        RaftOptions.defaults(),
-                        CoreDriver.recovered(id(1, 1), founding(1, 1, 2, 3), null),
-                        List.of());
+        CoreProbe member = CoreProbe.recover(id(1, 1), disk(founding(1, 1, 2, 3)), List.of());
         member.receive(id(4, 2), new FoundingState(List.of(), founding(2, 4, 5, 6), true));
         assertThat(member.core.fault()).isNull();
         member.receive(id(5, 2), new FoundingState(List.of(), founding(2, 4, 5, 6), true));
@@ -189,11 +184,7 @@ class HistorySimulationTest {
 
     @Test
     void majorityDoesNotYieldToAWipedMemberOfAnEarlierVersion() {
-        CoreDriver member =
-                new CoreDriver(
-                        RaftOptions.defaults(),
-                        CoreDriver.recovered(id(1, 1), founding(1, 1), null),
-                        List.of());
+        CoreProbe member = CoreProbe.recover(id(1, 1), disk(founding(1, 1)), List.of());
         member.core.state.configurations.restartAt(0, founding(1, 1, 2, 3).initial(), true);
         member.receive(id(3, 2), new FoundingState(List.of(), founding(2, 3), false));
         assertThat(member.core.fault()).isNull();

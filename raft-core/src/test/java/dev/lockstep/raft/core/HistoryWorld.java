@@ -31,14 +31,16 @@ final class HistoryWorld {
     private final List<Flight> network = new ArrayList<>();
     private boolean partitioned;
 
-    final class Host {
+    final class Host extends DefaultEffectRunner {
         final ReplicaId id;
         final SimDisk disk;
 
         /** Persists, and the messages that wait for them. */
         private final List<Effect> waiting = new ArrayList<>();
 
-        private CoreDriver driver;
+        private final List<Effect> drained = new ArrayList<>();
+        private RaftCore core;
+        private long nowNanos;
         boolean hasLed;
         Fault warning;
 
@@ -48,16 +50,30 @@ final class HistoryWorld {
         }
 
         RaftCore core() {
-            return driver.core;
+            return core;
+        }
+
+        private void step(Event event) {
+            core.step(nowNanos, 0, event);
+        }
+
+        @Override
+        void onEffect(Effect effect) {
+            drained.add(effect);
         }
 
         void start() {
-            driver =
-                    new CoreDriver(
-                            RaftOptions.defaults(), disk.recovered(id), peers, random.nextLong());
+            nowNanos = 0;
+            core =
+                    new RaftCore(
+                            disk.recovered(id),
+                            peers,
+                            RaftOptions.defaults(),
+                            random.nextLong(),
+                            0);
             for (Host other : running()) {
                 if (other != this && !partitioned) {
-                    other.driver.step(new Event.Connected(id.node()));
+                    other.step(new Event.Connected(id.node()));
                 }
             }
         }
@@ -65,22 +81,23 @@ final class HistoryWorld {
         void crash() {
             disk.crash(random);
             waiting.clear();
-            driver = null;
+            core = null;
             network.removeIf(flight -> flight.to().equals(id.node()));
-            running().forEach(other -> other.driver.step(new Event.Disconnected(id.node())));
+            running().forEach(other -> other.step(new Event.Disconnected(id.node())));
         }
 
         private void tick() {
-            driver.pass(TICK_NANOS);
-            driver.step(Event.Wake.INSTANCE);
-            for (Effect effect : driver.drainWithoutSync()) {
+            nowNanos += TICK_NANOS;
+            step(Event.Wake.INSTANCE);
+            core.drainEffects(this);
+            for (Effect effect : drained) {
                 if (effect instanceof Effect.Persist persist) {
                     disk.append(persist);
                     waiting.add(persist);
                 } else if (effect instanceof Effect.Send send && send.afterPersist()) {
                     waiting.add(send);
                 } else if (effect instanceof Effect.Send send) {
-                    send(send);
+                    transmit(send);
                 } else if (effect instanceof Effect.Warned warned) {
                     warning = warned.fault();
                 } else if (effect instanceof Effect.Load load) {
@@ -88,23 +105,23 @@ final class HistoryWorld {
                             disk.durableEntries().stream()
                                     .filter(each -> each.index() >= load.from())
                                     .toList();
-                    driver.step(new Event.Loaded(load.from(), entries));
+                    step(new Event.Loaded(load.from(), entries));
                 }
             }
-            driver.effects.clear();
+            drained.clear();
             while (!waiting.isEmpty() && random.nextInt(4) > 0) {
                 Effect next = waiting.remove(0);
                 if (next instanceof Effect.Persist persist) {
                     disk.syncOldest();
-                    driver.step(new Event.Persisted(persist.token()));
+                    step(new Event.Persisted(persist.token()));
                 } else if (core().fault() == null) {
-                    send((Effect.Send) next);
+                    transmit((Effect.Send) next);
                 }
             }
             hasLed |= core().role() == Role.LEADER;
         }
 
-        private void send(Effect.Send send) {
+        private void transmit(Effect.Send send) {
             if (!partitioned) {
                 network.add(new Flight(id, send.to().node(), send.message()));
             }
@@ -122,7 +139,7 @@ final class HistoryWorld {
     Host start(ReplicaId id, SimDisk disk) {
         Host host = new Host(id, disk);
         Host former = hosts.put(id.node(), host);
-        if (former != null && former.driver != null) {
+        if (former != null && former.core != null) {
             former.crash();
         }
         host.start();
@@ -130,7 +147,7 @@ final class HistoryWorld {
     }
 
     List<Host> running() {
-        return hosts.values().stream().filter(host -> host.driver != null).toList();
+        return hosts.values().stream().filter(host -> host.core != null).toList();
     }
 
     List<Host> leaders() {
@@ -146,7 +163,7 @@ final class HistoryWorld {
         for (Host host : running()) {
             for (Host other : running()) {
                 if (other != host) {
-                    host.driver.step(new Event.Connected(other.id.node()));
+                    host.step(new Event.Connected(other.id.node()));
                 }
             }
         }
@@ -181,8 +198,8 @@ final class HistoryWorld {
             while (!network.isEmpty() && random.nextInt(20) > 0) {
                 Flight flight = network.remove(random.nextInt(Math.min(3, network.size())));
                 Host to = hosts.get(flight.to());
-                if (to != null && to.driver != null) {
-                    to.driver.receive(flight.from(), flight.message());
+                if (to != null && to.core != null) {
+                    to.step(new Event.Received(flight.from(), flight.message()));
                 }
             }
             checkNoneFollowsAnotherHistory();

@@ -1,16 +1,14 @@
 package dev.lockstep.raft.core;
 
+import static dev.lockstep.raft.core.CoreProbe.ELECTION_NANOS;
+import static dev.lockstep.raft.core.CoreProbe.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
 import dev.lockstep.raft.message.FoundingState;
 import dev.lockstep.raft.model.Founding;
 import dev.lockstep.raft.model.HardState;
-import dev.lockstep.raft.model.LogPosition;
 import dev.lockstep.raft.model.Membership;
-import dev.lockstep.raft.model.RaftOptions;
-import dev.lockstep.raft.model.RecoveredReplica;
 import dev.lockstep.raft.model.Role;
 import java.util.List;
 import java.util.UUID;
@@ -18,67 +16,53 @@ import org.junit.jupiter.api.Test;
 
 /** Announcements of a replica without a vote. */
 class NonMemberAnnouncerTest {
-    private static CoreDriver follower(Membership membership) {
-        return new CoreDriver(
-                RaftOptions.defaults(),
-                new RecoveredReplica(
-                        CoreDriver.N1,
-                        new Founding(new UUID(9, 9), membership, true),
-                        new HardState(3, null),
-                        null,
-                        LogPosition.ZERO,
-                        List.of(),
-                        0,
-                        0,
-                        List.of()),
-                List.of(CoreDriver.N2.node(), CoreDriver.N3.node()));
+    private static CoreProbe follower(Membership membership) {
+        Founding founding = new Founding(new UUID(9, 9), membership, true);
+        SimDisk disk = new SimDisk(founding, new HardState(3, null), List.of());
+        return CoreProbe.recover(id(1), disk, List.of(id(2).node(), id(3).node()));
     }
 
-    private static CoreDriver nonMember() {
-        return follower(Membership.ofVoters(List.of(CoreDriver.N2, CoreDriver.N3)));
+    private static CoreProbe nonMember() {
+        return follower(Membership.ofVoters(List.of(id(2), id(3))));
     }
 
-    private static int announcements(List<Effect> effects) {
-        return CoreDriver.sent(FoundingState.class, CoreDriver.N2.node(), effects).size();
+    private static int announcements(CoreProbe probe) {
+        probe.syncAll();
+        return probe.sentTo(id(2).node(), FoundingState.class).size();
     }
 
     @Test
     void nonMemberAnnouncesItselfOncePerElectionTimeout() {
-        CoreDriver nonMember = nonMember();
-        nonMember.step(Event.Wake.INSTANCE);
-        assertThat(announcements(nonMember.drain())).isEqualTo(1);
-        nonMember.step(Event.Wake.INSTANCE);
-        assertThat(announcements(nonMember.drain())).as("too early").isZero();
-        assertThat(nonMember.core.deadlineNanos())
-                .isEqualTo(RaftOptions.defaults().electionTimeout().toNanos());
-        nonMember.wake();
-        assertThat(announcements(nonMember.drain())).isEqualTo(1);
+        CoreProbe nonMember = nonMember();
+        nonMember.event(Event.Wake.INSTANCE);
+        assertThat(announcements(nonMember)).isEqualTo(1);
+        nonMember.event(Event.Wake.INSTANCE);
+        assertThat(announcements(nonMember)).as("too early").isZero();
+        assertThat(nonMember.core.deadlineNanos()).isEqualTo(nonMember.now() + ELECTION_NANOS);
+        nonMember.passDeadlines(1);
+        assertThat(announcements(nonMember)).isEqualTo(1);
     }
 
     @Test
     void nonMemberAnnouncesItselfAtOnceOnReconnection() {
-        CoreDriver nonMember = nonMember();
-        nonMember.step(Event.Wake.INSTANCE);
-        nonMember.drain();
-        nonMember.step(new Event.Connected(CoreDriver.N2.node()));
-        assertThat(announcements(nonMember.drain())).isEqualTo(1);
+        CoreProbe nonMember = nonMember();
+        nonMember.event(Event.Wake.INSTANCE);
+        assertThat(announcements(nonMember)).isEqualTo(1);
+        nonMember.event(new Event.Connected(id(2).node()));
+        assertThat(announcements(nonMember)).isEqualTo(1);
     }
 
     /** It may have been removed without having learned of it. */
     @Test
     void learnerWithoutALeaderAnnouncesItself() {
-        CoreDriver learner =
-                follower(
-                        new Membership(
-                                List.of(CoreDriver.N2, CoreDriver.N3),
-                                List.of(),
-                                List.of(CoreDriver.N1)));
-        learner.step(Event.Wake.INSTANCE);
-        assertThat(announcements(learner.drain())).isZero();
-        learner.wake(); // its election timer runs out
-        assertThat(announcements(learner.drain())).isEqualTo(1);
+        CoreProbe learner =
+                follower(new Membership(List.of(id(2), id(3)), List.of(), List.of(id(1))));
+        learner.event(Event.Wake.INSTANCE);
+        assertThat(announcements(learner)).isZero();
+        learner.passDeadlines(1); // its election timer runs out
+        assertThat(announcements(learner)).isEqualTo(1);
         assertThat(learner.core.role()).isEqualTo(Role.FOLLOWER);
-        learner.step(Event.Wake.INSTANCE);
-        assertThat(announcements(learner.drain())).as("the timer restarts").isZero();
+        learner.event(Event.Wake.INSTANCE);
+        assertThat(announcements(learner)).as("the timer restarts").isZero();
     }
 }

@@ -1,30 +1,18 @@
 package dev.lockstep.raft.core;
 
+import static dev.lockstep.raft.core.CoreProbe.at;
+import static dev.lockstep.raft.core.CoreProbe.entries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.Effect;
 import dev.lockstep.raft.core.event.Event;
-import dev.lockstep.raft.message.AppendEntries;
 import dev.lockstep.raft.message.AppendRejected;
-import dev.lockstep.raft.model.Entry;
-import dev.lockstep.raft.model.EntryKind;
 import dev.lockstep.raft.model.LogPosition;
-import dev.lockstep.raft.model.Payload;
 import dev.lockstep.raft.model.RaftOptions;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Only committed entries reach the state machine. */
 class OverwrittenLoadTest {
-    private static List<Entry> entries(long term, long from, long to) {
-        List<Entry> entries = new ArrayList<>();
-        for (long i = from; i <= to; i++) {
-            entries.add(new Entry(term, i, EntryKind.COMMAND, 0, Payload.of(term)));
-        }
-        return entries;
-    }
-
     @Test
     void entriesLoadedByAFormerLeaderAreNotAppliedAfterTheyAreOverwritten() {
         RaftOptions small =
@@ -34,28 +22,20 @@ class OverwrittenLoadTest {
                         .maxUncommittedBytes(1)
                         .maxApplyingBytes(1)
                         .build();
-        CoreDriver old = new CoreDriver(small, 1, List.of(new LogPosition(1, 1)), 2);
-        old.lead();
-        old.drain();
-        old.receive(CoreDriver.N2, new AppendRejected(2, 2, new LogPosition(1, 1)));
-        assertThat(CoreDriver.only(Effect.Load.class, old.drain()))
-                .hasSize(1); // a slow load from index 2
+        CoreProbe old = CoreProbe.leader(small, 3, 2, 1, 1);
+        old.receive(2, new AppendRejected(2, 2, at(1, 1)));
+        assertThat(old.effects(Effect.Load.class)).hasSize(1); // a slow load from index 2
 
         // The next leader overwrites all of it and commits; the state machine takes one at a time.
-        old.receive(CoreDriver.N3, new AppendEntries(3, LogPosition.ZERO, entries(3, 1, 2), 2));
-        List<Effect> after = new ArrayList<>(old.drain());
-        old.step(new Event.Applied(1));
-        after.addAll(old.drain());
-        assertThat(CoreDriver.only(Effect.Load.class, after))
-                .containsExactly(new Effect.Load(2, 1));
-        old.step(new Event.Loaded(2, entries(1, 2, 2)));
-        after.addAll(old.drain());
-        old.step(new Event.Loaded(2, entries(3, 2, 2)));
-        after.addAll(old.drain());
+        old.append(3, 3, LogPosition.ZERO, entries(3, 1, 2), 2);
+        old.syncAll();
+        old.event(new Event.Applied(1));
+        assertThat(old.effects(Effect.Load.class)).containsExactly(new Effect.Load(2, 1));
+        old.event(new Event.Loaded(2, entries(1, 2, 2)));
+        old.event(new Event.Loaded(2, entries(3, 2, 2)));
 
-        assertThat(
-                        CoreDriver.only(Effect.Apply.class, after).stream()
-                                .flatMap(apply -> apply.entries().stream()))
+        assertThat(old.effects(Effect.Apply.class))
+                .flatExtracting(Effect.Apply::entries)
                 .containsExactlyElementsOf(entries(3, 1, 2));
     }
 }

@@ -25,8 +25,16 @@ import java.util.TreeMap;
  * are stored apart from the log and are durable as soon as they are published.
  */
 final class SimDisk {
+    static final Fault CORRUPTION = new Fault(Fault.Code.LOG_CORRUPT, "a file, an offset");
+
     /** The replica that owns the disk, in tests that need it. */
     ReplicaId owner;
+
+    // Recovery reports these three as the test sets them. Writes do not change them, and
+    // afterCrash() does not keep them.
+    List<LogPosition> corrupt = List.of();
+    Fault resetCause;
+    LogPosition ownState;
 
     private Founding founding;
     private HardState hardState = HardState.INITIAL;
@@ -219,6 +227,12 @@ final class SimDisk {
         snapshots.put(meta.position().index(), meta);
     }
 
+    /** Publishes a snapshot and removes the entries that it covers. */
+    void compact(SnapshotMeta meta) {
+        publish(meta);
+        log.moveBase(meta.position());
+    }
+
     void drop(LogPosition position) {
         SnapshotMeta meta = snapshots.get(position.index());
         if (meta == null || !meta.position().equals(position)) {
@@ -296,6 +310,7 @@ final class SimDisk {
             }
             timestamp = Math.max(timestamp, entry.timestampMillis());
         }
+        Fault corruption = corrupt.isEmpty() ? null : CORRUPTION;
         return new RecoveredReplica(
                 id,
                 founding,
@@ -306,8 +321,9 @@ final class SimDisk {
                 log.lastIndex(),
                 timestamp,
                 log.entries.stream().filter(e -> e.kind() == EntryKind.CONFIGURATION).toList(),
-                List.of(),
-                lacksState() ? new Fault(Fault.Code.SNAPSHOT_CORRUPT, "it rotted") : null,
-                null);
+                corrupt,
+                lacksState() ? new Fault(Fault.Code.SNAPSHOT_CORRUPT, "a file") : corruption,
+                resetCause,
+                ownState);
     }
 }

@@ -1,5 +1,6 @@
 package dev.lockstep.raft.core;
 
+import static dev.lockstep.raft.core.CoreProbe.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.lockstep.raft.core.event.SnapshotTask;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class SnapshotTaskTest {
     private static final LogPosition POSITION = new LogPosition(5, 9);
     private static final SnapshotMeta META =
-            new SnapshotMeta(POSITION, 0, Membership.ofVoters(List.of(CoreDriver.N1)), 0);
+            new SnapshotMeta(POSITION, 0, Membership.ofVoters(List.of(id(1))), 0);
     private static final SnapshotId FILE = new SnapshotId(POSITION, 10, 1);
 
     private static final class Log implements SnapshotTask.Runner {
@@ -60,7 +61,7 @@ class SnapshotTaskTest {
                 List.of(
                         new SnapshotTask.Take(META),
                         new SnapshotTask.Restore(META),
-                        new SnapshotTask.SendChunk(CoreDriver.N2, POSITION, null, 0, 4),
+                        new SnapshotTask.SendChunk(id(2), POSITION, null, 0, 4),
                         new SnapshotTask.StoreChunk(FILE, 4, Payload.of("4567")),
                         new SnapshotTask.Abandon(),
                         new SnapshotTask.Drop(POSITION));
