@@ -8,6 +8,7 @@ import dev.lockstep.raft.spi.LinkDelay;
 import dev.lockstep.raft.spi.MemoryBudget;
 import dev.lockstep.raft.spi.PeerBoots;
 import dev.lockstep.raft.spi.Transport;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,17 @@ record GuardedReceiver(Transport.Receiver delegate, FailStop failStop)
         try {
             if (!failStop.hasFailed()) {
                 delegate.received(envelope);
+            }
+        } catch (VirtualMachineError | LinkageError e) {
+            failed(e);
+        }
+    }
+
+    @Override
+    public void receivedRun(List<Envelope> run) {
+        try {
+            if (!failStop.hasFailed()) {
+                delegate.receivedRun(run);
             }
         } catch (VirtualMachineError | LinkageError e) {
             failed(e);

@@ -96,6 +96,16 @@ final class TransportReceiver implements Transport.Receiver {
         }
     }
 
+    @Override
+    public void receivedRun(List<Envelope> run) {
+        Envelope first = run.get(0);
+        if (loops.loopOf(first.group()).takesRun(run)) {
+            failureDetector.heard(first.from().node());
+        } else {
+            run.forEach(this::received);
+        }
+    }
+
     /**
      * Responds to a bootstrap probe for a group that is not open, by reporting that this host
      * stores nothing for it. If the host has a stored replica or is an initial voter, the replica

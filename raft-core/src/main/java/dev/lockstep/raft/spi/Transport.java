@@ -3,6 +3,7 @@ package dev.lockstep.raft.spi;
 import dev.lockstep.raft.model.Fault;
 import dev.lockstep.raft.model.NodeId;
 import java.io.IOException;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -114,6 +115,16 @@ public interface Transport extends AutoCloseable {
 
         /** Delivers a message. */
         void received(Envelope envelope);
+
+        /**
+         * Delivers messages in order, at less cost than {@link #received} for each.
+         *
+         * @param run one or more messages with the same group, sender and type. The list must not
+         *     be changed afterwards
+         */
+        default void receivedRun(List<Envelope> run) {
+            run.forEach(this::received);
+        }
 
         /**
          * Signals that no more messages are available for now. Must follow each batch of {@link

@@ -69,7 +69,7 @@ final class Arrivals {
         return Math.max(until, from + 1);
     }
 
-    private static boolean isForwarding(Envelope envelope) {
+    static boolean isForwarding(Envelope envelope) {
         return envelope.message() instanceof ForwardProposal
                 || envelope.message() instanceof ProposalReply;
     }
@@ -84,10 +84,11 @@ final class Arrivals {
         }
     }
 
-    private void deliverRun(List<Envelope> run) {
+    /** Passes forwarded commands or results of one group on at once. */
+    void deliverRun(List<Envelope> run) {
         GroupTurn turn = turnOf(run.get(0));
         if (turn != null) {
-            turn.arrived(run.toArray(new Envelope[0]));
+            turn.arrived(run);
         }
     }
 

@@ -506,6 +506,17 @@ public final class CoreLoop implements CoreScheduler {
         }
     }
 
+    /** Takes a run of forwarded commands or results as a whole, or returns false. */
+    public boolean takesRun(List<Envelope> run) {
+        if (!loop.inLoop() || !Arrivals.isForwarding(run.get(0))) {
+            return false;
+        }
+        beginBatch();
+        arrivals.deliverCollected(); // they precede the run
+        arrivals.deliverRun(run);
+        return true;
+    }
+
     /** Returns whether the transport should slow the peers. Thread-safe. */
     public boolean isBacklogged() {
         return inbound.isBacklogged();

@@ -13,6 +13,7 @@ import dev.lockstep.raft.runtime.loop.WorkingSet;
 import dev.lockstep.raft.runtime.monitor.GroupLogger;
 import dev.lockstep.raft.spi.Envelope;
 import dev.lockstep.raft.spi.EventLoop;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -227,15 +228,16 @@ public final class GroupTurn {
     }
 
     /** Queues forwarded commands and their results for the next turn, as one task. */
-    void arrived(Envelope[] run) {
+    void arrived(List<Envelope> run) {
         Replica open = replica;
         if (open != null) {
             add(() -> receiveAll(open, run), true);
         }
     }
 
-    private void receiveAll(Replica open, Envelope[] run) {
-        for (Envelope envelope : run) {
+    private void receiveAll(Replica open, List<Envelope> run) {
+        for (int i = 0; i < run.size(); i++) {
+            Envelope envelope = run.get(i);
             try {
                 open.receive(envelope.from(), envelope.message());
             } catch (Throwable e) { // the other messages must still be handled

@@ -106,10 +106,16 @@ public class Proposal {
 
     /** Subtracts the weight from the pending bytes, once. Thread-safe. */
     void releaseBytes() {
-        PendingBytes counter = countedIn;
-        if (counter != null && COUNTED_IN.compareAndSet(this, counter, null)) {
+        PendingBytes counter = takeCounter();
+        if (counter != null) {
             counter.add(-weightBytes);
         }
+    }
+
+    /** Returns the counter from which the caller must subtract the weight, once. Thread-safe. */
+    @Nullable PendingBytes takeCounter() {
+        PendingBytes counter = countedIn;
+        return counter != null && COUNTED_IN.compareAndSet(this, counter, null) ? counter : null;
     }
 
     /** Releases a range of one group's proposals with one update of the contended counters. */
@@ -119,8 +125,8 @@ public class Proposal {
         long bytes = 0;
         for (int i = from; i < Math.min(until, proposals.length); i++) {
             Proposal each = proposals[i];
-            PendingBytes counter = each == null ? null : each.countedIn;
-            if (each != null && counter != null && COUNTED_IN.compareAndSet(each, counter, null)) {
+            PendingBytes counter = each == null ? null : each.takeCounter();
+            if (each != null && counter != null) {
                 total = counter;
                 count++;
                 bytes += each.weightBytes;

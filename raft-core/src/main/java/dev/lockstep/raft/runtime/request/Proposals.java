@@ -638,12 +638,12 @@ public final class Proposals {
             finish(proposal, ResultReceiver.dropped(reply.index(), bytes));
             return;
         }
-        end(proposal);
         proposal.completion.routed(PendingCall.Route.COMPLETION);
         if (results == null) {
-            results = new ResultBatch(completionLoop);
+            results = new ResultBatch(completionLoop, pendingBytes);
         }
-        results.add(proposal.completion, reply.index(), reply.result(), receiver);
+        results.add(proposal, reply.index(), reply.result(), receiver);
+        end(proposal);
     }
 
     /** Hands the results of forwarded proposals to the completion loop. Called in every turn. */

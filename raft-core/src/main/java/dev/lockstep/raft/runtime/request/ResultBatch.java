@@ -14,6 +14,12 @@ final class ResultBatch implements Runnable {
     private @Nullable Result last;
     private int size;
 
+    // The requests whose pending bytes are released together, because callers contend for the
+    // count.
+    private final PendingBytes pendingBytes;
+    private int requests;
+    private long requestBytes;
+
     private static final class Result {
         final Completion completion;
         final long index;
@@ -34,14 +40,14 @@ final class ResultBatch implements Runnable {
     }
 
     /** Creates a batch for a loop that takes a task and the number of results in it. */
-    ResultBatch(ObjIntConsumer<Runnable> completionLoop) {
+    ResultBatch(ObjIntConsumer<Runnable> completionLoop, PendingBytes pendingBytes) {
         this.completionLoop = completionLoop;
+        this.pendingBytes = pendingBytes;
     }
 
     /** Adds a result, and charges it to the receiver, if any, until it is delivered. */
-    void add(
-            Completion completion, long index, Payload payload, @Nullable ResultReceiver receiver) {
-        Result result = new Result(completion, index, payload, receiver);
+    void add(Proposal proposal, long index, Payload payload, @Nullable ResultReceiver receiver) {
+        Result result = new Result(proposal.completion, index, payload, receiver);
         if (receiver != null) {
             receiver.account().charge(payload.size());
         }
@@ -52,11 +58,17 @@ final class ResultBatch implements Runnable {
         }
         last = result;
         size++;
+        if (proposal.takeCounter() != null) {
+            requests++;
+            requestBytes += proposal.weightBytes();
+        }
     }
 
     /** Hands the batch to the completion loop. Nothing may be added afterwards. */
     void submit() {
         last = null;
+        pendingBytes.remove(
+                requests, requestBytes); // first, or a callback's request could be rejected
         completionLoop.accept(this, size);
     }
 

@@ -33,6 +33,7 @@ public final class FrameEncoder {
 
     private final MessageFormats formats;
     private final FieldWriter out = new FieldWriter();
+    private final FieldWriter continuations = new FieldWriter();
 
     private int messageField;
     private int messageSize;
@@ -100,13 +101,33 @@ public final class FrameEncoder {
                 : FieldWriter.sizeOfNested(CONTINUATION, payload.size());
     }
 
-    /** Appends a continuation to the buffer's last frame, which begins at {@code start}. */
-    public void continueWith(Payload payload, ByteBuf target, int start) {
-        out.stageAt(0);
-        out.nested(CONTINUATION, payload.size());
-        out.raw(payload);
-        target.writeBytes(out.staged(), 0, (int) out.end());
+    /**
+     * Collects a continuation for {@link #writeContinuations}, because writing to a direct buffer
+     * is costly per call.
+     *
+     * @return whether the next one might not fit, so that they must be written first
+     */
+    public boolean continueWith(Payload payload) {
+        continuations.nested(CONTINUATION, payload.size());
+        continuations.raw(payload);
+        return continuations.end()
+                > FieldWriter.STAGED_BYTES - MAX_CONTINUATION_BYTES - HEADER_BYTES;
+    }
+
+    /** Returns the size of the continuations that are collected and not yet written. */
+    public int continuationBytes() {
+        return (int) continuations.end();
+    }
+
+    /**
+     * Appends the collected continuations to the buffer's last frame, which begins at {@code
+     * start}.
+     */
+    public void writeContinuations(ByteBuf target, int start) {
+        assert continuations.isStaged() : "the continuations did not fit the writer's array";
+        target.writeBytes(continuations.staged(), 0, continuationBytes());
         target.setInt(start, target.writerIndex() - start - HEADER_BYTES);
+        continuations.stageAt(0);
     }
 
     private void append(Envelope envelope, ByteBuf target) {

@@ -80,11 +80,12 @@ final class FrameLane {
     /**
      * Reserves space at the end of the last frame.
      *
+     * @param unwrittenBytes the bytes that were reserved before and are not yet in the buffer
      * @return the buffer to write to, or null if that frame was polled or its buffer is full
      */
-    @Nullable ByteBuf reserveInLastFrame(int size) {
+    @Nullable ByteBuf reserveInLastFrame(int size, int unwrittenBytes) {
         ByteBuf current = open;
-        if (current == null || current.writableBytes() < size) {
+        if (current == null || current.writableBytes() - unwrittenBytes < size) {
             return null;
         }
         queuedTotal += size;

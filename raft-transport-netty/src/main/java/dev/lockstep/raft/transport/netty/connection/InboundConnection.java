@@ -116,7 +116,7 @@ final class InboundConnection extends PeerConnection {
         if (frame instanceof Frame.Run run) {
             host.counters.framesReceived.add(run.envelopes().size());
             received = true;
-            run.envelopes().forEach(host.receiver::received);
+            host.receiver.receivedRun(run.envelopes());
             return true;
         }
         if (peer == null) {

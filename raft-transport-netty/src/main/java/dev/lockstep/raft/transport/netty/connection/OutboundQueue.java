@@ -74,6 +74,9 @@ final class OutboundQueue {
     /** The last envelope of the log lane if it may have a continuation, and otherwise null. */
     private @Nullable Envelope continuable;
 
+    /** The buffer in which the encoder's continuations have their space, or null if it has none. */
+    private @Nullable ByteBuf continued;
+
     /** The rest of a partly written chunk, which must leave before any other frame. */
     private @Nullable ByteBuf remainder;
 
@@ -147,8 +150,11 @@ final class OutboundQueue {
         if (discarded || lane.isFull()) {
             return false; // checked before encoding, because thousands of groups may retry
         }
-        if (lane == log && continues(envelope)) {
-            return true;
+        if (lane == log) {
+            if (continues(envelope)) {
+                return true;
+            }
+            writeContinuations();
         }
         long size = encoder.measure(envelope);
         if (size - FrameEncoder.HEADER_BYTES > maxFrameBytes) {
@@ -170,19 +176,30 @@ final class OutboundQueue {
         Payload payload =
                 continuable == null ? null : Continuations.payloadOf(continuable, envelope);
         int size = payload == null ? -1 : FrameEncoder.sizeOfContinuation(payload);
-        ByteBuf frame = size < 0 ? null : log.reserveInLastFrame(size);
+        ByteBuf frame = size < 0 ? null : log.reserveInLastFrame(size, encoder.continuationBytes());
         if (payload == null || frame == null) {
             return false;
         }
-        encoder.continueWith(payload, frame, log.lastFrame());
+        continued = frame;
+        if (encoder.continueWith(payload)) {
+            writeContinuations();
+        }
         continuable = envelope;
         queuedInLog(size);
         return true;
     }
 
+    /** Completes the log lane's last frame. Must precede every other use of its buffer. */
+    private void writeContinuations() {
+        if (continued != null) {
+            encoder.writeContinuations(continued, log.lastFrame());
+            continued = null;
+        }
+    }
+
     private boolean offer(Envelope envelope, FrameLane lane, int size) {
         if (lane == control && extendsLastFrame) {
-            ByteBuf frame = lane.reserveInLastFrame(size - FrameEncoder.HEADER_BYTES);
+            ByteBuf frame = lane.reserveInLastFrame(size - FrameEncoder.HEADER_BYTES, 0);
             if (frame != null) {
                 encoder.extend(envelope, frame, lane.lastFrame());
                 return true;
@@ -350,6 +367,7 @@ final class OutboundQueue {
         if (fragmented != null) {
             return fragmented;
         }
+        writeContinuations();
         boolean isSnapshotsTurn = logBeforeSnapshot >= LOG_BYTES_PER_SNAPSHOT_CHUNK;
         bulkLane =
                 log.isEmpty() || (isSnapshotsTurn && !snapshot.isEmpty())
@@ -361,6 +379,7 @@ final class OutboundQueue {
     /** Releases all queued buffers and rejects further envelopes. */
     synchronized void discard() {
         discarded = true;
+        continued = null;
         if (remainder != null) {
             remainder.release();
             remainder = null;

@@ -41,7 +41,8 @@ public final class Codec {
     byte[] continued(byte[] frame, Payload... payloads) {
         ByteBuf buffer = Unpooled.buffer().writeBytes(frame);
         for (Payload payload : payloads) {
-            encoder.continueWith(payload, buffer, 0);
+            boolean unusedIsFull = encoder.continueWith(payload);
+            encoder.writeContinuations(buffer, 0);
         }
         return ByteBufUtil.getBytes(buffer);
     }

@@ -25,6 +25,7 @@ import dev.lockstep.raft.transport.netty.codec.HandshakeFrames;
 import dev.lockstep.raft.transport.netty.platform.BoundedAllocator;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledDirectByteBuf;
 import io.netty.buffer.UnpooledHeapByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -159,6 +160,54 @@ class OutboundQueueTest extends LeakChecked {
             assertThat(nextFrame(buffer)).containsExactly(new Frame.Data(envelope));
         }
         buffer.release();
+    }
+
+    @Test
+    void runsOfAnySizeArriveWholeBetweenOtherFramesAndFlushes() throws Exception {
+        var queue =
+                new OutboundQueue(
+                        channel,
+                        NettyOptions.defaults(),
+                        new MemoryBudget(Long.MAX_VALUE),
+                        false,
+                        true);
+        Random random = new Random(1);
+        List<Envelope> sent = new ArrayList<>();
+        for (int id = 0; id < 3_000; id++) {
+            byte[] command = new byte[random.nextInt(random.nextInt(4) == 0 ? 1_040 : 200)];
+            random.nextBytes(command);
+            var forward =
+                    new ForwardProposal(
+                            1, id, EntryKind.COMMAND, Payload.wrap(command), 7, id + 1, 0);
+            sent.add(new Envelope(1 + id / 700, HEARTBEAT.from(), forward));
+            assertThat(queue.offer(sent.get(id))).isTrue();
+            if (random.nextInt(20) == 0) {
+                assertThat(queue.offer(HEARTBEAT)).isTrue();
+            }
+            if (random.nextInt(300) == 0) {
+                queue.flush();
+            }
+        }
+        queue.flush();
+        assertThat(queue.queuedBytes()).isZero();
+
+        ByteBuf stream = Unpooled.buffer();
+        for (ByteBuf next = channel.readOutbound(); next != null; next = channel.readOutbound()) {
+            stream.writeBytes(next);
+            next.release();
+        }
+        List<Envelope> received = new ArrayList<>();
+        while (stream.isReadable()) {
+            for (Frame frame : nextFrame(stream)) {
+                received.addAll(
+                        frame instanceof Frame.Run run
+                                ? run.envelopes()
+                                : List.of(((Frame.Data) frame).envelope()));
+            }
+        }
+        stream.release();
+        received.removeIf(HEARTBEAT::equals);
+        assertThat(received).isEqualTo(sent);
     }
 
     private List<Envelope> forwardInTwoGroups(boolean continuations) {
