@@ -128,7 +128,7 @@ public interface Transport extends AutoCloseable {
 
         /**
          * Signals that no more messages are available for now. Must follow each batch of {@link
-         * #received} calls.
+         * #received} and {@link #receivedRun} calls.
          */
         void endOfBatch();
 

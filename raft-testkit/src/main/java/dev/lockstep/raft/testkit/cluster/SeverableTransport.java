@@ -114,6 +114,13 @@ final class SeverableTransport implements Transport {
         }
 
         @Override
+        public void receivedRun(List<Envelope> run) {
+            if (!isLost(run.get(0).from().node())) {
+                host.receivedRun(run);
+            }
+        }
+
+        @Override
         public void endOfBatch() {
             host.endOfBatch();
         }
